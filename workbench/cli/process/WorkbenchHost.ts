@@ -2,7 +2,7 @@
  * Runs the workbench on a version of Node.js that it supports: the current one, or the one in the package `node`
  * (https://www.npmjs.com/package/node), which npm installs beside the program or in the project.
  */
-import { Effect, Stdio } from "effect"
+import { Context, Effect, Stdio } from "effect"
 import { spawn } from "node:child_process"
 import { readFileSync, realpathSync } from "node:fs"
 import { createRequire } from "node:module"
@@ -25,11 +25,18 @@ const numberOf = (version: string): number => {
 /** Node before 24.20 suspends WebAssembly only with this flag. */
 const suspending = "--experimental-wasm-jspi"
 
+/** Whether the command line is the program of this process. Only then may it start that program again. */
+export const IsMain = Context.Reference("glomers/WorkbenchHost/IsMain", { defaultValue: () => false })
+
 /**
  * Completes on a Node that is recent enough. On an older Node the same command continues on an installed package
- * `node`. Without that package it fails with `CannotRun`, rather than in the middle of a test.
+ * `node`. Without that package it fails with `CannotRun`, rather than in the middle of a test. A command line
+ * that is called as a library stays on the Node of its caller.
  */
 export const require: Effect.Effect<void, CannotRun, Stdio.Stdio> = Effect.gen(function* () {
+  if (!(yield* IsMain)) {
+    return
+  }
   const current = numberOf(process.versions.node)
   if (current >= wanted) {
     const isComplete = "Suspending" in WebAssembly || process.execArgv.includes(suspending)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks the flake without nixpkgs and without a binary cache: README.md beside this says what that shows and what not.
 #
-#   workbench/test/nix/run.sh                    evaluates every output, and runs some
+#   workbench/test/nix/run.sh                    evaluates every output, builds every check, and runs some apps
 #   workbench/test/nix/run.sh --update-hashes    writes nix/node-modules-hashes.json anew
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
@@ -25,8 +25,19 @@ flake-registry =
 npm_config_registry=$(npm config get registry)
 export npm_config_registry
 
+# The revision of nixpkgs in flake.lock, and the newest Node 24 that was released before it.
+revision=044bfe75bfe4c7bbe043dc17b5e42ea823b84a09
+version=24.19.0
+if ! grep -q "$revision" flake.lock; then
+  echo "flake.lock has another nixpkgs: write its revision and its version of nodejs_24 into $0" >&2
+  exit 1
+fi
+mkdir "$home/node"
+echo '{ "allowScripts": { "node": true } }' >"$home/node/package.json"
+npm install --silent --no-audit --no-fund --prefix "$home/node" "node@$version"
+node=$home/node/node_modules/node/bin/node
+
 # The stand-in for nixpkgs, told where this machine's programs are.
-node=$root/node_modules/node/bin/node
 cp -r workbench/test/nix/nixpkgs "$home/nixpkgs"
 # A build gets the certificates that this machine trusts only through `cacert`, as under Nix's daemon.
 "$node" -p 'tls.getCACertificates().join("\n")' >"$home/certificates.pem"
@@ -67,6 +78,9 @@ say "nix flake check evaluates every output"
 check=(--no-build)
 if nix flake check --all-systems --version >/dev/null 2>&1; then check+=(--all-systems); fi
 nix flake check "${standIn[@]}" "${quiet[@]}" "${check[@]}" "$flake"
+
+say "nix flake check builds every check of this system, on Node $("$node" --version)"
+nix flake check "${standIn[@]}" --print-build-logs "$flake"
 
 say "nix build installs a glomers that runs without a PATH"
 nix build "${standIn[@]}" --out-link "$home/built" "$flake"

@@ -49,6 +49,20 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
+    it.effect("does not restart a program that calls the command line as a library", () =>
+      Effect.sync(() => {
+        const program = `delete WebAssembly.Suspending
+          console.log("started")
+          const { Effect } = await import("effect")
+          const { invoke } = await import("${new URL("../Invocation.ts", import.meta.url).href}")
+          await Effect.runPromise(invoke(["check", "/dev/null/none"]))`
+        const { status, stdout } = spawnSync(process.execPath, ["--input-type=module", "--eval", program], {
+          encoding: "utf8"
+        })
+        assert.deepStrictEqual([status, stdout], [0, "started\n"])
+      })
+    )
+
     it.effect("tests many seeds with Node flags that worker threads do not accept", () =>
       Effect.gen(function* () {
         const { executable } = yield* Bundle
