@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the built program on the oldest Node that package.json names, since npm's scripts run on Node 24. The workbench
+# Runs the built program on the oldest Node that nodes support, since npm's scripts run on Node 24. The workbench
 # continues on Node 24. The nodes of all default strategies start through `env node`, as under Maelstrom.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -8,7 +8,7 @@ oldest=$(mktemp -d)
 trap 'rm -rf "$oldest"' EXIT
 
 npm run --silent build
-npm install --silent --prefix "$oldest" "node@$(node -p '/\d+/.exec(require("./package.json").engines.node)[0]').0.0"
+npm install --silent --prefix "$oldest" node@20.0.0
 
 test_on_oldest() {
   # The verdict of lin-kv is unknown unless a compare-and-set succeeds, which twenty operations do not ensure.
