@@ -54,7 +54,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const program = `delete WebAssembly.Suspending
           console.log("started")
           const { Effect } = await import("effect")
-          const { invoke } = await import("${new URL("../Invocation.ts", import.meta.url).href}")
+          const { invoke } = await import("${new URL("../../support/cli/Invocation.ts", import.meta.url).href}")
           await Effect.runPromise(invoke(["check", "/dev/null/none"]))`
         const { status, stdout } = spawnSync(process.execPath, ["--input-type=module", "--eval", program], {
           encoding: "utf8"

@@ -4,8 +4,8 @@ import { assert, describe, layer } from "@effect/vitest"
 import { Effect } from "effect"
 import { deflateRawSync } from "node:zlib"
 import type { Page } from "playwright-core"
-import { browserPath, open } from "../../Browser.ts"
-import { Site, siteInBrowser } from "../../Site.ts"
+import { browserPath, open } from "../../../support/pages/Browser.ts"
+import { Site, siteInBrowser } from "../../../support/pages/Site.ts"
 
 /** A link as releases up to 0.6.0 made it. */
 const theirs = `3b&code=${deflateRawSync("// Theirs.").toString("base64url")}`
