@@ -77,6 +77,36 @@ describe("sharded logs", () => {
     })
   )
 
+  it.effect.each([false, true])("keep showing a record that the idle owner lacks; after a restart: %s", (restarts) =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { latency: "5 millis" })
+      const key = keyOf("n0", cluster.nodeIds)
+      yield* cluster.cut("n0", "n1")
+      yield* cluster.call("n1", Kafka.send, { key, msg: "A" })
+      yield* cluster.heal
+      yield* restarts ? cluster.restart("n1") : Effect.void
+      for (let polls = 0; polls < 30; polls++) {
+        const { msgs } = yield* cluster.call("n1", Kafka.poll, { offsets: { [key]: 0 } })
+        assert.deepStrictEqual(msgs, { [key]: [[0, "A"]] })
+        yield* pass("50 millis")
+      }
+    })
+  )
+
+  it.effect("keep listing a commit that a node has replayed, although its owner has not learnt that it is stored", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { latency: "5 millis" })
+      const list = cluster.call("n1", Kafka.list_committed_offsets, { keys: ["k"] })
+      const loseStoresReplies = cluster.lose(({ body, dest }) => dest === "n0" && body.type === "cas_ok")
+      yield* Effect.andThen(cluster.cut("n0", "n1"), loseStoresReplies)
+      yield* Effect.forkChild(cluster.node("n0").ask({ type: "commit_offsets", offsets: { k: 3 } }))
+      assert.deepStrictEqual(yield* list, { offsets: { k: 3 } })
+      yield* Effect.andThen(cluster.heal, loseStoresReplies)
+      yield* pass("500 millis")
+      assert.deepStrictEqual(yield* list, { offsets: { k: 3 } })
+    })
+  )
+
   it.effect("are replayed from a few blocks after many segments", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { nodes: 1 })
@@ -220,6 +250,7 @@ describe("a log whose owner is silent", () => {
         const full = Effect.fail(new TemporarilyUnavailable({ text: "too many requests are already waiting" }))
         const fullLog = {
           topics: Effect.succeed(Topics.empty),
+          known: Effect.succeedNone,
           catchUp: full,
           append: () => full,
           appendForwarded: () => full,
