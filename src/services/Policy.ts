@@ -9,9 +9,10 @@
  *
  * - Its `schedule` applies while there is no reply. After each delay the request is sent again, unless it is probably
  *   still on its way. When the schedule ends, the call fails with `Timeout`. Any reply ends the call, even an error.
+ *   `hasLongReply` and `hasLongValues` change no time: a long call only sends a short probe before it is sent again.
  * - `Effect.retry` makes a new call after an error.
  *
- * A call that names no schedule, and whose collection names none, has these:
+ * The `schedule` of a call, or else of its collection, replaces the middle column. The last column always applies:
  *
  * | Call                                             | While there is no reply | After an error          |
  * | ------------------------------------------------ | ----------------------- | ----------------------- |

@@ -9,8 +9,8 @@
  * - The root includes the batch. The transactions have succeeded.
  * - The root has moved on without the batch. No root ever returns, so no duplicate of the request can succeed, and the
  *   transactions may run again.
- * - The root is unchanged or cannot be read. The write is in doubt: only the same compare-and-set is repeated, and if
- *   the doubt remains, the transactions fail with an indefinite error.
+ * - The root is unchanged or cannot be read. The write is in doubt: after a refusal, only the same compare-and-set is
+ *   repeated. After a timeout, or if the doubt remains, the transactions fail with an indefinite error.
  */
 import { Duration, Effect, type Result, Schedule, type Scope } from "effect"
 import { type RpcError, Timeout, TxnConflict } from "../../protocol/index.ts"
@@ -59,7 +59,7 @@ export const handler = Effect.fnUntraced(function* <Txn extends Transaction, Com
   const batches = yield* GroupCommit.bounded({
     bySize: true,
     run: (batch: ReadonlyArray<Submitted<Txn>>) =>
-      inHalves(batch, (txns) => inTime(Effect.retry(attempt(txns), afterConflict)))
+      inHalves(batch, (txns) => inTime(Effect.retry(attempt(txns), rerunBatch)))
   })
   return Effect.fnUntraced(function* ({ txn }) {
     const ending = yield* AbortRate.draw(txn)
@@ -81,7 +81,7 @@ const commit = Effect.fnUntraced(function* ({ check, compareAndSet }: Write): Ef
 })
 
 /** Retries a batch after a conflict. It does not back off: the rival retries within milliseconds, and would win. */
-const afterConflict = Schedule.spaced("1 millis").pipe(
+const rerunBatch = Schedule.spaced("1 millis").pipe(
   Schedule.jittered,
   Policy.upToWaitTimeout,
   Policy.after("TxnConflict")
