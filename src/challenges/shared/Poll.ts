@@ -37,12 +37,12 @@ export const select = (
   return Object.fromEntries(selected.filter(([, records]) => records.length > 0))
 }
 
-/** Applies the limits to records that several nodes have read for these offsets. A log's longest answer counts. */
+/** Applies the limits to the records that were already read for these offsets, for example from several nodes. */
 export const limit = (
   limits: NodeLimits,
   offsets: Offsets,
   logs: ReadonlyArray<readonly [key: string, records: ReadonlyArray<Entry>]>
 ): Records => {
-  const records = new Map(logs.toSorted(([, one], [, other]) => one.length - other.length))
+  const records = new Map(logs)
   return select(limits, offsets, (key, max) => records.get(key)?.slice(0, max) ?? [])
 }

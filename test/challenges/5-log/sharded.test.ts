@@ -3,9 +3,9 @@ import { Array, Duration, Effect, Layer } from "effect"
 import { Ownership, rendezvous } from "../../../src/challenges/5-log/Ownership.ts"
 import { handlers, layer } from "../../../src/challenges/5-log/sharded.ts"
 import { StoredLogs } from "../../../src/challenges/5-log/StoredLog.ts"
-import * as Topics from "../../../src/challenges/shared/Topics.ts"
 import { TemporarilyUnavailable } from "../../../src/protocol/RpcError.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
+import { Reconnections } from "../../../src/services/kv/Store.ts"
 import type { TestBody, TestPeer } from "../../../src/services/transport/Transport.ts"
 import { askWithTime } from "../../support/services/askWithTime.ts"
 import { pass, withTime } from "../../support/services/settle.ts"
@@ -77,20 +77,29 @@ describe("sharded logs", () => {
     })
   )
 
-  it.effect.each([false, true])("keep showing a record that the idle owner lacks; after a restart: %s", (restarts) =>
-    Effect.gen(function* () {
-      const cluster = yield* TestCluster.start(layer, { latency: "5 millis" })
-      const key = keyOf("n0", cluster.nodeIds)
-      yield* cluster.cut("n0", "n1")
-      yield* cluster.call("n1", Kafka.send, { key, msg: "A" })
-      yield* cluster.heal
-      yield* restarts ? cluster.restart("n1") : Effect.void
-      for (let polls = 0; polls < 30; polls++) {
-        const { msgs } = yield* cluster.call("n1", Kafka.poll, { offsets: { [key]: 0 } })
-        assert.deepStrictEqual(msgs, { [key]: [[0, "A"]] })
-        yield* pass("50 millis")
-      }
-    })
+  it.effect.each(["heal", "restart", "reconnection"])(
+    "keep showing a record that the owner lacks after a %s",
+    (event) =>
+      Effect.gen(function* () {
+        let reconnections = 0
+        const reconnecting = Layer.provide(
+          layer,
+          Layer.succeed(Reconnections, () => reconnections)
+        )
+        const cluster = yield* TestCluster.start((id) => (id === "n1" ? reconnecting : layer), { latency: "5 millis" })
+        const key = keyOf("n0", cluster.nodeIds)
+        yield* cluster.call("n1", Kafka.poll, { offsets: { [key]: 0 } })
+        yield* cluster.cut("n0", "n1")
+        yield* cluster.call("n1", Kafka.send, { key, msg: "A" })
+        reconnections += event === "reconnection" ? 1 : 0
+        yield* cluster.heal
+        yield* event === "restart" ? cluster.restart("n1") : Effect.void
+        for (let polls = 0; polls < 30; polls++) {
+          const { msgs } = yield* cluster.call("n1", Kafka.poll, { offsets: { [key]: 0 } })
+          assert.deepStrictEqual(msgs, { [key]: [[0, "A"]] })
+          yield* pass("50 millis")
+        }
+      })
   )
 
   it.effect("keep listing a commit that a node has replayed, although its owner has not learnt that it is stored", () =>
@@ -103,6 +112,7 @@ describe("sharded logs", () => {
       assert.deepStrictEqual(yield* list, { offsets: { k: 3 } })
       yield* Effect.andThen(cluster.heal, loseStoresReplies)
       yield* pass("500 millis")
+      yield* Effect.forkChild(Effect.delay(cluster.heal, "1 second"))
       assert.deepStrictEqual(yield* list, { offsets: { k: 3 } })
     })
   )
@@ -249,9 +259,7 @@ describe("a log whose owner is silent", () => {
       Effect.gen(function* () {
         const full = Effect.fail(new TemporarilyUnavailable({ text: "too many requests are already waiting" }))
         const fullLog = {
-          topics: Effect.succeed(Topics.empty),
-          known: Effect.succeedNone,
-          catchUp: full,
+          read: () => full,
           append: () => full,
           appendForwarded: () => full,
           commit: () => full

@@ -1,0 +1,102 @@
+/**
+ * The logs that one node owns, as any node of `sharded` uses them: its own shard directly, and a peer's shard through
+ * that peer, or through the store if the peer is silent.
+ *
+ * A node that has used the store can be ahead of an idle owner. So it remembers the length of the write-ahead log that
+ * it has seen, and an owner with a shorter replica catches up before it answers. After a start, that length is unknown.
+ */
+import { Effect, Ref, Schema, type Scope } from "effect"
+import { Kafka, type NodeId, Offset, Offsets, Rpc, type RpcError } from "../../protocol/index.ts"
+import { type LinKv, Node, NodeLimits, Policy, type Timers } from "../../services/index.ts"
+import type * as Poll from "../shared/Poll.ts"
+import * as Topics from "../shared/Topics.ts"
+import * as FallBack from "./FallBack.ts"
+import { Send } from "./Segment.ts"
+import { type StoredLog, toTheEnd } from "./StoredLog.ts"
+
+/** Each result has the `length` of the write-ahead log from which it was taken, unless it is from a node of 0.6.0. */
+export interface Shard {
+  append(record: Send): Effect.Effect<{ readonly offset: number } & Length, RpcError>
+  poll(offsets: Offsets): Effect.Effect<{ readonly msgs: Poll.Records } & Length, RpcError>
+  listCommitted(keys: ReadonlyArray<string>): Effect.Effect<{ readonly offsets: Offsets } & Length, RpcError>
+}
+
+type Length = { readonly length?: number }
+
+/** This node's shard, which it also serves to its peers. */
+export const own = Effect.fnUntraced(function* (log: StoredLog): Effect.fn.Return<Shard, never, Node | LinKv> {
+  const node = yield* Node
+  const limits = yield* NodeLimits
+  const shard = (minLength = 0) => fromLog(log, limits, minLength)
+  yield* node.handle(Forward, ({ record }) => log.appendForwarded(record))
+  yield* node.handle(PollOwn, ({ minLength, offsets }) => shard(minLength).poll(offsets))
+  yield* node.handle(ListOwnCommits, ({ keys, minLength }) => shard(minLength).listCommitted(keys))
+  yield* FallBack.answerPings
+  return shard()
+})
+
+/** A peer's shard. `log` is the peer's write-ahead log in the store. */
+export const ofPeer = Effect.fnUntraced(function* (
+  peer: NodeId,
+  log: StoredLog
+): Effect.fn.Return<Shard, never, Node | LinKv | Timers | Scope.Scope> {
+  const node = yield* Node
+  const fallBack = yield* FallBack.make(peer)
+  const inStore = fromLog(log, yield* NodeLimits, toTheEnd)
+  const seenLength = yield* Ref.make(toTheEnd)
+  // Every call may be resent: it only reads, or its record has an id.
+  const schedule = Policy.resendUntilTimeout
+
+  const request = Effect.fnUntraced(function* <A extends Length>(
+    viaPeer: (minLength: number) => Effect.Effect<A, RpcError>,
+    viaStore: Effect.Effect<A, RpcError>
+  ) {
+    const minLength = yield* Ref.get(seenLength)
+    const result = yield* fallBack.request(viaPeer(minLength), viaStore)
+    const { length = minLength } = result
+    // The result covers all that was seen before the request, even if the store has lost segments and it is shorter.
+    yield* Ref.update(seenLength, (seen) => (seen === minLength ? length : Math.max(seen, length)))
+    return result
+  })
+
+  return {
+    append: (record) =>
+      request(
+        () => Effect.tap(node.call(Forward, peer, { record }, { schedule }), fallBack.markAlive),
+        inStore.append(record)
+      ),
+    poll: (offsets) =>
+      request(
+        (minLength) => node.call(PollOwn, peer, { offsets, minLength }, { schedule, hasLongReply: true }),
+        inStore.poll(offsets)
+      ),
+    listCommitted: (keys) =>
+      request(
+        (minLength) => node.call(ListOwnCommits, peer, { keys, minLength }, { schedule }),
+        inStore.listCommitted(keys)
+      )
+  }
+})
+
+/** A shard over this node's replica of a write-ahead log. A read catches up if the replica is below `minLength`. */
+const fromLog = (log: StoredLog, limits: NodeLimits, minLength: number): Shard => ({
+  append: log.append,
+  poll: (offsets) =>
+    Effect.map(log.read(minLength), ({ length, topics }) => ({ msgs: Topics.poll(limits, topics, offsets), length })),
+  listCommitted: (keys) =>
+    Effect.map(log.read(minLength), ({ length, topics }) => ({ offsets: Topics.committed(topics, keys), length }))
+})
+
+const Segments = Schema.optionalKey(Offset)
+
+const Forward = Rpc.make("forward_send", { request: { record: Send }, reply: { offset: Offset, length: Segments } })
+
+const PollOwn = Rpc.make("poll_own", {
+  request: { offsets: Offsets, minLength: Segments },
+  reply: { ...Kafka.poll.reply.fields, length: Segments }
+})
+
+const ListOwnCommits = Rpc.make("list_own_commits", {
+  request: { keys: Schema.Array(Schema.String), minLength: Segments },
+  reply: { offsets: Offsets, length: Segments }
+})
