@@ -148,7 +148,7 @@ const More = () => {
   const copied = useSignal("")
   const makeLink = async () => {
     await Session.share()
-    copied.value = "The address of this page now has your program."
+    copied.value = "The address of this page has your program until your next edit."
     await navigator.clipboard?.writeText(location.href)
   }
   return (
