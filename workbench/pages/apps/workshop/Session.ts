@@ -78,7 +78,7 @@ const keep = (): void => {
 
 export const editor = Editor.make({ onChange: keep, onRun: () => runProgram() })
 
-/** Replaces the whole program, which can be undone. The undo history ends with the page, so a draft keeps the old text. */
+/** Replaces the whole program. This can be undone only until a reload, so a draft keeps the old text. */
 export const replaceProgram = (text: string): void => {
   const { flags, id } = place.peek()
   if (!Object.hasOwn(tasks, id)) {
