@@ -62,7 +62,7 @@ export const Action = Data.taggedEnum<Action>()
 type Transition = readonly [State, ReadonlyArray<Action>]
 
 /** How long a request waits for a trusted peer before it is late. */
-export const lateAfterMillis = 500
+const lateAfterMillis = 500
 
 export const step = (state: State, event: Event, nowMillis: number): Transition => {
   switch (event._tag) {
