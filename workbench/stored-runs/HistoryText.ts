@@ -62,8 +62,8 @@ const problemOf = (line: string, isInError: boolean): string | undefined => {
     const prefix = line.slice(0, inText > 0 ? inText : inBraces).trim()
     return `this entry has a prefix, as in a log: remove "${excerpt(prefix)}" and the prefixes of the other lines`
   }
-  if (/^\s*(\d+\s+:\S*(\s+:|\s*$)|:(invoke|ok|fail|info)\s+:)/.test(head)) {
-    return `expected a process, a type, a function and a value, got ${excerpt(line)}`
+  if (/^\s*\d+\s+:\S*(\s+:|\s*$)|^[\d\s",;]*:(invoke|ok|fail|info)[\s",;]+:/.test(head)) {
+    return `expected a process, a type, a function and a value, separated by tabs and without quotes, got ${excerpt(line)}`
   }
   return isInError || /^\s*[[(]/.test(head)
     ? undefined

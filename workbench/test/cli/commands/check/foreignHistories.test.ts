@@ -116,7 +116,12 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers check", (it) =
       yield* (yield* FileSystem.FileSystem).writeFileString(file, `${lines}${fault}${sum}`)
       const errors = (yield* HistoryFile.load(file)).map(({ error }) => error)
       assert.deepStrictEqual(errors, [undefined, ["crash", stack], ...Array.from({ length: 5 })])
-      for (const damaged of ["1\t:invok\t:read\tnil", ":invoke\t:read\tnil", "> 1\t:invoke\t:read\tnil"]) {
+      for (const damaged of [
+        "1\t:invok\t:read\tnil",
+        ":invoke\t:read\tnil",
+        "1,:invoke,:read,nil",
+        "> 1\t:invoke\t:read\tnil"
+      ]) {
         const { code, stderr } = yield* check("history.txt", `${lines}${damaged}\n`, "-w", "g-counter")
         assert.deepStrictEqual([code, stderr.includes("history.txt:6: ")], [2, true], stderr)
       }
