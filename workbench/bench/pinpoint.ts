@@ -5,7 +5,7 @@
 import { Clock, Console, Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 import * as Text from "../plan/Text.ts"
-import { bugs, causesOf } from "../test/search/pinpoint/bugs.ts"
+import { bugs, causesOf } from "../test/nodes/wrong/timing/bugs.ts"
 import { firstFailure } from "../test/support/search/pinpoint/firstFailure.ts"
 import * as ProcessorClock from "./ProcessorClock.ts"
 

@@ -10,10 +10,10 @@ import { planOf as explorationOf, usualGaps } from "../cli/commands/explore/expl
 import type { NodeLayer } from "../../src/services/node/NodeProgram.ts"
 import * as Text from "../plan/Text.ts"
 import { explore } from "../search/explore.ts"
-import { type Bug, bugs } from "../test/nodes/broken/planted.ts"
-import { recommended } from "../test/nodes/planted/recommended.ts"
+import { type Bug, bugs } from "../test/nodes/wrong/layers/planted.ts"
+import { recommended } from "../test/support/nodes/planted/recommended.ts"
 import * as ProcessorClock from "./ProcessorClock.ts"
-import { planOf, problems, resultOf, rightNode, withSeed } from "../test/nodes/planted/run.ts"
+import { planOf, problems, resultOf, rightNode, withSeed } from "../test/support/nodes/planted/run.ts"
 
 export const planted = Command.make(
   "planted",

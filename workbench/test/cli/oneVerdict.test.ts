@@ -16,8 +16,7 @@ import { workloadNames } from "../../workloads/Workloads.ts"
 import { invoke } from "../support/cli/Invocation.ts"
 import { parsed, temporaryDirectory } from "../support/cli/Printed.ts"
 import { withoutThreads } from "../support/cli/withoutThreads.ts"
-
-const fixture = (name: string) => `${import.meta.dirname}/../fixtures/verdicts/${name}.mjs`
+import { programNamed } from "../support/nodes/programs.ts"
 
 const verdictIn = (stdout: string) => TestReport.verdict(Schema.decodeSync(TestReport.Line)(stdout.trim()))
 
@@ -93,7 +92,7 @@ layer(NodeServices.layer, { excludeTestServices: true })(
         const fs = yield* FileSystem.FileSystem
         const folder = yield* temporaryDirectory
         const single = Effect.fnUntraced(function* (name: string, before: string) {
-          const text = `import { serve } from "${fixture("single")}"\nlet n = 0\nserve("${workload}", () => { ${before} })`
+          const text = `import { serve } from "${programNamed("single-node")}"\nlet n = 0\nserve("${workload}", () => { ${before} })`
           yield* fs.writeFileString(`${folder}/${name}.mjs`, text)
           return `${folder}/${name}.mjs`
         })
@@ -110,17 +109,23 @@ layer(NodeServices.layer, { excludeTestServices: true })(
     )
 
     it.effect("give one verdict for a race that needs the additional clients of --strict", () =>
-      assertVerdict("invalid", "2", fixture("racy"), "--node-count 1 --rate 200 --time-limit 1 --strict".split(" "), {
-        workload: "unique-ids",
-        nodeCount: 1,
-        rate: 200,
-        timeLimit: "1 second",
-        strict: true
-      })
+      assertVerdict(
+        "invalid",
+        "2",
+        programNamed("waits-before-counting"),
+        "--node-count 1 --rate 200 --time-limit 1 --strict".split(" "),
+        {
+          workload: "unique-ids",
+          nodeCount: 1,
+          rate: 200,
+          timeLimit: "1 second",
+          strict: true
+        }
+      )
     )
 
     it.effect("give one verdict for a run over a limit", () =>
-      assertVerdict("over limit", "3e", fixture("twice"), ["--time-limit", "1.5", "--recovery", "2"], {
+      assertVerdict("over limit", "3e", programNamed("sends-twice"), ["--time-limit", "1.5", "--recovery", "2"], {
         workload: "broadcast",
         nodeCount: 25,
         rate: 100,

@@ -1,15 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
-import { fileURLToPath } from "node:url"
 import * as Intervention from "../../world/faults/Intervention.ts"
 import type { Evidence } from "../../explain/Evidence.ts"
 import * as JudgedTest from "../../run/JudgedTest.ts"
+import { programNamed } from "../support/nodes/programs.ts"
 
-const programOf = (name: string) => ({
-  program: fileURLToPath(new URL(`../fixtures/explain/${name}.mjs`, import.meta.url))
-})
+const programOf = (name: string) => ({ program: programNamed(name) })
 
-/** Runs a program of the fixtures, and returns its first problem. */
+/** Runs a program of the catalogue, and returns its first problem. */
 const explain = Effect.fnUntraced(function* (name: string, settings: JudgedTest.Settings) {
   const { anomalies, warnings } = yield* JudgedTest.run(programOf(name), { nodeCount: 3, ...settings })
   const all = [...anomalies, ...warnings]
@@ -25,7 +23,7 @@ const explain = Effect.fnUntraced(function* (name: string, settings: JudgedTest.
 describe("the reason for an anomaly", () => {
   it.effect("is a request that a node repeats endlessly, with its reply", () =>
     Effect.gen(function* () {
-      const { cause, explanation, name } = yield* explain("cas-loop", {
+      const { cause, explanation, name } = yield* explain("retries-cas-without-reading", {
         workload: "g-counter",
         rate: 100,
         timeLimit: "5 seconds"
@@ -39,7 +37,7 @@ describe("the reason for an anomaly", () => {
 
   it.effect("is a message that nodes send back and forth endlessly", () =>
     Effect.gen(function* () {
-      const { cause, name } = yield* explain("pingpong", { workload: "broadcast", timeLimit: "2 seconds" })
+      const { cause, name } = yield* explain("replies-to-replies", { workload: "broadcast", timeLimit: "2 seconds" })
       assert.strictEqual(name, "endless-messages")
       const body = { type: "gossip", values: [0], in_reply_to: 0 }
       assert.strictEqual(cause.kind, "repeated-message")
@@ -49,7 +47,7 @@ describe("the reason for an anomaly", () => {
 
   it.effect("names the request if its replies repeat endlessly", () =>
     Effect.gen(function* () {
-      const { cause, name } = yield* explain("replies", {
+      const { cause, name } = yield* explain("doubles-messages", {
         workload: "broadcast",
         timeLimit: "2 seconds",
         nodeCount: 2
@@ -63,7 +61,7 @@ describe("the reason for an anomaly", () => {
     Effect.gen(function* () {
       const interventions = Option.getOrThrow(Intervention.parseAll("0 cut n0 n1, 0 cut n1 n0"))
       const settings = { workload: "broadcast", timeLimit: "2 seconds", nodeCount: 2, interventions } as const
-      const { cause, faults, name } = yield* explain("busy-retry", settings)
+      const { cause, faults, name } = yield* explain("retries-without-delay", settings)
       assert.strictEqual(name, "endless-messages")
       assert.containSubset(cause, { kind: "repeated-in-vain", body: { type: "share" } })
       assert.strictEqual(cause.fault, faults![0]!.description)
@@ -74,7 +72,7 @@ describe("the reason for an anomaly", () => {
     Effect.gen(function* () {
       // The first message whose delay matters is a write that changes the total.
       const late = Effect.fnUntraced(function* (nth: number) {
-        const { anomalies } = yield* JudgedTest.run(programOf("late-write"), {
+        const { anomalies } = yield* JudgedTest.run(programOf("resends-old-write"), {
           workload: "g-counter",
           nodeCount: 3,
           rate: 20,
@@ -100,7 +98,7 @@ describe("the reason for an anomaly", () => {
   it.effect("is an older write that reduced the stored total by exactly the missing amount", () =>
     Effect.gen(function* () {
       const { anomalies } = yield* JudgedTest.run(
-        { ...programOf("late-write"), args: ["seq-kv"] },
+        { ...programOf("resends-old-write"), args: ["seq-kv"] },
         {
           workload: "g-counter",
           nodeCount: 3,
@@ -134,7 +132,7 @@ describe("the reason for an anomaly", () => {
 
   it.effect("is a node that stopped answering, with the time at which it stopped", () =>
     Effect.gen(function* () {
-      const { cause } = yield* explain("hang", {
+      const { cause } = yield* explain("acknowledges-and-keeps-lock", {
         workload: "broadcast",
         rate: 5,
         timeLimit: "4 seconds",
@@ -147,7 +145,7 @@ describe("the reason for an anomaly", () => {
 
   it.effect("is an error that one node sent to another, if no operation succeeded", () =>
     Effect.gen(function* () {
-      const { cause, name, shown } = yield* explain("failed-handler", {
+      const { cause, name, shown } = yield* explain("peer-handler-throws", {
         workload: "g-counter",
         rate: 5,
         timeLimit: "2 seconds",
@@ -162,7 +160,7 @@ describe("the reason for an anomaly", () => {
 
   it.effect("is a reply that came after the client had given up", () =>
     Effect.gen(function* () {
-      const { cause, shown } = yield* explain("late-reply", {
+      const { cause, shown } = yield* explain("replies-late", {
         workload: "broadcast",
         rate: 5,
         timeLimit: "2 seconds",

@@ -11,6 +11,7 @@ import * as Watch from "../../world/guests/Watch.ts"
 import { claimOf } from "../support/explain/claims.ts"
 import { explain } from "../support/explain/mistakes.ts"
 import { script } from "../support/explain/script.ts"
+import { programNamed } from "../support/nodes/programs.ts"
 
 /** The steps of an anomaly, each with the body of its message, and its facts. */
 const shown = (all: ReadonlyArray<Evidence>, name: string) => {
@@ -205,7 +206,7 @@ describe("the log of a process", () => {
 
   it.live("begins with the line that names the exception, which Python prints last", () =>
     Effect.gen(function* () {
-      const program = { bin: process.execPath, args: [`${import.meta.dirname}/../fixtures/explain/traceback.mjs`] }
+      const program = { bin: process.execPath, args: [programNamed("throws-in-thread")] }
       const options = TestOptions.make({ nodeCount: 1, concurrency: 1, timeLimit: "200 millis" })
       const record = yield* ProcessTest.run(program, workloads.echo, options)
       const [first] = withEvidence(workloads.echo, options, record, judge("echo", options, record)).anomalies

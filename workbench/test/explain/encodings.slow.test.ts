@@ -6,8 +6,9 @@ import * as TestOptions from "../../run/TestOptions.ts"
 import { judge } from "../../run/TestResult.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 import * as Watch from "../../world/guests/Watch.ts"
+import { programNamed } from "../support/nodes/programs.ts"
 
-const program = `${import.meta.dirname}/../fixtures/explain/failures/encoded.mjs`
+const program = programNamed("encodings")
 
 /** The explanations of a run, without the bodies of the nodes' own messages and the arguments in their variables. */
 const explain = Effect.fnUntraced(function* (args: ReadonlyArray<string>, options: TestOptions.TestOptions) {

@@ -10,14 +10,19 @@ import { temporaryDirectory } from "../support/cli/Printed.ts"
 import { run } from "../support/cli/Process.ts"
 import { claimOf, noteOf } from "../support/explain/claims.ts"
 import { conditionOf } from "../support/explain/mistakes.ts"
-
-const fixtures = `${import.meta.dirname}/../fixtures/explain/failures`
+import { programNamed } from "../support/nodes/programs.ts"
 
 /** The output and the reports of `glomers test` for a challenge, a program and flags. `_` is a space in a flag. */
-const test = Effect.fnUntraced(function* (command: string, folder = fixtures) {
+const test = Effect.fnUntraced(function* (command: string, folder?: string) {
   const [challenge, program, ...flags] = command.split(" ").map((word) => word.replace('""', "").replaceAll("_", " "))
   const [fileSystem, out] = [yield* FileSystem.FileSystem, yield* temporaryDirectory]
-  const own = ["--bin", `${folder}/${program}.mjs`, "--simulated", "--out", out]
+  const own = [
+    "--bin",
+    folder === undefined ? programNamed(program!) : `${folder}/${program}.mjs`,
+    "--simulated",
+    "--out",
+    out
+  ]
   const seed = command.includes("--seed") ? [] : ["--seed", "0"]
   const { code, stderr, stdout } = yield* Effect.provide(
     run(["test", challenge!, ...own, ...seed, ...flags]),
@@ -82,7 +87,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
   it.effect.each([
     {
       what: "totals that arrive and change nothing, and no loss in a run without faults",
-      command: "4 counter-max --strict --time-limit 2",
+      command: "4 takes-greatest-total --strict --time-limit 2",
       is: { facts: ["faultless", "reached"], hint: "shortfall", isLossy: false },
       has: { steps: [{ dest: "n0", text: "total 4", repeats: 20, notes: [{ kind: "same", count: "20" }] }] }
     },
@@ -97,13 +102,13 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     },
     {
       what: "a message that holds the value as text",
-      command: "3b joined-text --time-limit 3",
+      command: "3b sends-values-as-text --time-limit 3",
       is: { facts: ["faultless", "reached"] },
       has: { steps: [{ src: "n0", dest: "n1", text: 'tell "0"' }] }
     },
     {
       what: "the acknowledgement that empties an outbox, and no advice to resend",
-      command: "3c ack-clears-all",
+      command: "3c ack-clears-outbox",
       is: { facts: ["needed", "absent"], hint: "lost" },
       has: {
         steps: [
@@ -114,7 +119,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     },
     {
       what: "both messages that append a record",
-      command: "5b log-echo --time-limit 1 --rate 100",
+      command: "5b appends-twice --time-limit 1 --rate 100",
       is: { facts: ["faultless"], hint: undefined },
       has: {
         steps: [
@@ -125,7 +130,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     },
     {
       what: "two requests that overlap on one node, and no hint about other nodes",
-      command: "6a one-node-snapshot --strict --time-limit 1",
+      command: "6a stores-old-snapshot --strict --time-limit 1",
       is: { facts: ["faultless", "overlap"], hint: undefined },
       has: {
         steps: [{ changes: [{ node: "n0", text: "state[8] is gone (14)" }] }],
@@ -134,13 +139,13 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     },
     {
       what: "the request at which a node hangs, and not that nothing was tested",
-      command: "6a never-unlocks",
+      command: "6a keeps-lock-after-read",
       is: { facts: ["faultless", "unanswered"], printed: ["unavailable"], causes: ["silent-node"] },
       has: { steps: [{ notes: [{ kind: "unanswered" }] }], claims: [{ node: "n0", type: "txn", steps: [1] }] }
     },
     {
       what: "the restart that loses a key, and what the crash left on the disk",
-      command: `lin-kv kv-forgets --strict ${crashes} --time-limit 8`,
+      command: `lin-kv loads-wrong-file --strict ${crashes} --time-limit 8`,
       is: { facts: ["needed", "erased"], isLossy: false },
       has: {
         steps: [
@@ -152,18 +157,18 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     },
     {
       what: "a stale read of a counter that uses compare-and-set",
-      command: "4 counter-cas --time-limit 2",
+      command: "4 reads-without-sync --time-limit 2",
       is: { causes: ["stale-read"], hint: "stale-read" },
       has: { steps: [{ notes: [{ kind: "stale", value: "1" }] }] }
     },
     {
       what: "no loss for a field whose number happens to be the missing amount",
-      command: '4 counter-tagged --nemesis "" --time-limit 10 --rate 20 --seed 2',
+      command: '4 skips-fifth-addition --nemesis "" --time-limit 10 --rate 20 --seed 2',
       is: { size: [1, 5, 0], facts: ["faultless"], isLossy: false }
     },
     {
       what: "the crash of a node on the way of a value, and the message that came before the topology",
-      command: "3c retry-forever --strict --seed 4 --no-shrink --interventions 6.67_crash_n1",
+      command: "3c forgets-neighbours --strict --seed 4 --no-shrink --interventions 6.67_crash_n1",
       is: { size: undefined },
       has: {
         steps: [
@@ -175,7 +180,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     },
     {
       what: "that one operation and that crash are enough",
-      command: "3c retry-forever --strict --seed 4 --interventions 6.67_crash_n1",
+      command: "3c forgets-neighbours --strict --seed 4 --interventions 6.67_crash_n1",
       is: { size: [5, 1, 1], isMinimal: true },
       has: {
         steps: [
@@ -187,7 +192,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     },
     {
       what: "the offset that two sends got, and not the polls that follow from it",
-      command: "5b log-copy --time-limit 3",
+      command: "5b all-nodes-assign-offsets --time-limit 3",
       is: {
         name: "inconsistent-offsets",
         size: [2, 3, 0],
@@ -198,7 +203,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     },
     {
       what: "the lost message that held a value as text, and the cut",
-      command: `3b encoded ${cuts} -- sends-once text`,
+      command: `3b encodings ${cuts} -- sends-once text`,
       is: { facts: ["needed", "unaware"] },
       has: {
         steps: [
@@ -216,7 +221,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     },
     {
       what: "the commit that is never answered",
-      command: "5a commit-hangs --time-limit 2 --rate 50",
+      command: "5a keeps-commit-lock --time-limit 2 --rate 50",
       is: { name: "unseen", facts: ["faultless", "unanswered"] },
       has: {
         steps: [{ type: "commit_offsets", notes: [{ kind: "unanswered" }] }],
@@ -225,7 +230,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     },
     {
       what: "the answers of a store that a node ignores",
-      command: "4 counter --time-limit 2 -- cache",
+      command: "4 ignores-stored-total --time-limit 2",
       is: { facts: ["faultless"] },
       has: {
         steps: [
@@ -236,7 +241,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     },
     {
       what: "the fault and the lost message of a counter without a timer",
-      command: "4 counter --time-limit 2 -- no-timer",
+      command: "4 gossips-without-timer --time-limit 2",
       is: { facts: ["needed", "unaware"] },
       has: {
         steps: [
@@ -247,12 +252,12 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     },
     {
       what: "that an id is above 2^53",
-      command: "2 rounded-ids --time-limit 1 --rate 20",
+      command: "2 rounds-ids --time-limit 1 --rate 20",
       is: { hint: "rounded" }
     },
     {
       what: "a few steps of a run that was not shrunk, and how many it leaves out",
-      command: "3c ack-clears-all --no-shrink",
+      command: "3c ack-clears-outbox --no-shrink",
       is: { size: undefined, isLarge: true },
       has: {
         steps: [
@@ -284,7 +289,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
 
   it.effect("shows the last message before a node fell silent", () =>
     Effect.gen(function* () {
-      const { reports, stdout } = yield* test("3b hangs")
+      const { reports, stdout } = yield* test("3b keeps-lock-at-duplicate")
       const { valid, warnings } = reports[0]!
       assert.isTrue(valid)
       assert.containSubset(warnings[0]!.cause, { kind: "silent-node", next: { body: { type: "pass", message: 0 } } })
@@ -302,7 +307,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
 
   it.effect("blames only a write that replaced another value", () =>
     Effect.gen(function* () {
-      const { reports, stdout } = yield* test("4 same-write --time-limit 2 --no-shrink --seeds 1..4")
+      const { reports, stdout } = yield* test("4 backs-up-old-total --time-limit 2 --no-shrink --seeds 1..4")
       const blamed = reports.flatMap(({ anomalies }) => anomalies.filter(({ cause }) => cause?.kind === "blind-write"))
       assert.lengthOf(blamed, 4)
       for (const evidence of blamed) {

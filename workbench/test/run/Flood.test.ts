@@ -5,6 +5,7 @@ import { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Journal } from "../../record/Journal.ts"
 import * as Flood from "../../run/Flood.ts"
 import * as JudgedTest from "../../run/JudgedTest.ts"
+import { programNamed } from "../support/nodes/programs.ts"
 
 const traffic = (gapMillis: number, fields: (id: number) => object, src = "n0"): Journal =>
   Array.from({ length: 2000 }, (_, id) => ({
@@ -39,7 +40,7 @@ describe("a flood", () => {
 
   it.effect("of programs is stopped after a few thousand messages", () =>
     Effect.gen(function* () {
-      const program = `${import.meta.dirname}/../fixtures/nodes/ping-pong.mjs`
+      const program = programNamed("forwards-known-values")
       const { record } = yield* JudgedTest.run({ program }, { workload: "broadcast", nodeCount: 2 })
       assert.strictEqual(record.stopped?.name, "endless-messages")
       assert.isBelow(record.journal.length / 2, 10_000)

@@ -40,7 +40,7 @@ describe("ProcessTest", () => {
 
   it.live("says which field of a reply is missing, and which is unknown", () =>
     Effect.gen(function* () {
-      const { results, warnings } = yield* judged("broadcast", "odd-reads.mjs", single, "another-field")
+      const { results, warnings } = yield* judged("broadcast", "reads-in-wrong-shape", single, "another-field")
       assert.strictEqual(results.stats.byF["read"]!.okCount, 0)
       assert.match(
         warnings.find(({ name }) => name === "malformed-reply")!.message,
@@ -51,7 +51,7 @@ describe("ProcessTest", () => {
 
   it.live("explains why a client gets no reply", () =>
     Effect.gen(function* () {
-      const { warnings } = yield* judged("echo", "unmatched-replies.mjs", { ...single, concurrency: 1 }, "str")
+      const { warnings } = yield* judged("echo", "replies-with-wrong-id", { ...single, concurrency: 1 }, "str")
       const [first] = warnings
       assert.strictEqual(
         first!.message,

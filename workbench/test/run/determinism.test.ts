@@ -18,6 +18,7 @@ import * as lists from "../nodes/reference/lists.ts"
 import * as registers from "../nodes/reference/registers.ts"
 import * as store from "../nodes/reference/store.ts"
 import * as storedCounter from "../nodes/reference/storedCounter.ts"
+import { programNamed } from "../support/nodes/programs.ts"
 
 const subjects: ReadonlyArray<{ readonly workload: WorkloadName; readonly node: NodeLayer }> = [
   { workload: "echo", node: echo.layer },
@@ -90,7 +91,7 @@ describe.each(subjects)("a test of $workload", (subject) => {
 
 describe.each([
   ...subjects.map(({ node, workload }) => ({ what: `a layer for ${workload}`, workload, node })),
-  { what: "a program in JavaScript", workload: "broadcast" as const, node: guest("broadcast.mjs") },
+  { what: "a program in JavaScript", workload: "broadcast" as const, node: { program: programNamed("sends-once") } },
   { what: "WebAssembly", workload: "echo" as const, node: guest("echo.wasm") }
 ])("futures of a run of $what", ({ node, workload }) => {
   it.effect.each([undefined, 3])("have the same messages until they diverge, with %s change points", (changePoints) =>

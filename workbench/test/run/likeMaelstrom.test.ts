@@ -1,9 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as JudgedTest from "../../run/JudgedTest.ts"
+import { programNamed } from "../support/nodes/programs.ts"
 
 const test = (name: string, settings: JudgedTest.Settings, ...args: ReadonlyArray<string>) =>
-  JudgedTest.run({ program: `${import.meta.dirname}/../fixtures/differences/${name}.mjs`, args }, settings)
+  JudgedTest.run({ program: programNamed(name), args }, settings)
 
 /** The seeds from 1 to `count` with which a program is not valid. */
 const failingSeeds = (name: string, count: number, settings: JudgedTest.Settings) =>
@@ -13,7 +14,7 @@ const failingSeeds = (name: string, count: number, settings: JudgedTest.Settings
   )
 
 describe("a program in simulated time, as under Maelstrom", () => {
-  it.effect.each(["deaf-first-node", "strings-at-last-node"])(
+  it.effect.each(["first-node-ignores-peers", "last-node-keeps-strings"])(
     "loses values only if its faulty node gets the last read: %s",
     (name) =>
       Effect.gen(function* () {
@@ -26,13 +27,13 @@ describe("a program in simulated time, as under Maelstrom", () => {
   it.effect("is caught answering lin-kv reads from a cache of 100 ms", () =>
     Effect.gen(function* () {
       const settings = { workload: "lin-kv", nodeCount: 3, concurrency: 12, rate: 30, timeLimit: "60 seconds" } as const
-      assert.isNotEmpty(yield* failingSeeds("cached-reads", 2, settings))
+      assert.isNotEmpty(yield* failingSeeds("caches-reads", 2, settings))
     })
   )
 
   it.effect.each([
     { name: "offsets-without-cas", workload: "kafka", nodeCount: 2, concurrency: 4, rate: 300 },
-    { name: "append-per-key", workload: "txn-list-append", nodeCount: 3, concurrency: 30, rate: 100 }
+    { name: "appends-per-key", workload: "txn-list-append", nodeCount: 3, concurrency: 30, rate: 100 }
   ] as const)("shows its race in a single run without latency: $name", ({ name, ...settings }) =>
     Effect.gen(function* () {
       const { result } = yield* test(name, { ...settings, timeLimit: "3 seconds" })
@@ -44,13 +45,17 @@ describe("a program in simulated time, as under Maelstrom", () => {
     Effect.gen(function* () {
       const crashes = { nemesis: ["crash"], nemesisInterval: "500 millis" } as const
       const settings = { workload: "unique-ids", nodeCount: 1, rate: 200, timeLimit: "4 seconds", ...crashes } as const
-      assert.lengthOf(yield* failingSeeds("late-count", 3, settings), 3)
+      assert.lengthOf(yield* failingSeeds("saves-count-late", 3, settings), 3)
     })
   )
 
   it.effect("receives messages without latency in the order in which they were sent", () =>
     Effect.gen(function* () {
-      const { record } = yield* test("deaf-first-node", { workload: "broadcast", rate: 5000, timeLimit: "20 millis" })
+      const { record } = yield* test("first-node-ignores-peers", {
+        workload: "broadcast",
+        rate: 5000,
+        timeLimit: "20 millis"
+      })
       const received = record.journal.filter(({ event, message }) => event === "recv" && message.dest === "n1")
       const ids = received.map(({ message }) => message.id)
       assert.isAbove(ids.length, 50)
@@ -61,7 +66,7 @@ describe("a program in simulated time, as under Maelstrom", () => {
     })
   )
 
-  it.effect.each(["passes-on", "borrows-a-name"])("may send under any name that exists: %s", (name) =>
+  it.effect.each(["passes-requests-on", "borrows-a-name"])("may send under any name that exists: %s", (name) =>
     Effect.gen(function* () {
       const settings = { workload: "echo", nodeCount: 2, rate: 20, timeLimit: "1 second" } as const
       const { result } = yield* test(name, { ...settings, availability: "total", strict: true })
@@ -72,17 +77,21 @@ describe("a program in simulated time, as under Maelstrom", () => {
   it.effect.each(["4611686018427387905", "1.0"])("gets its evidence if its requests have the msg_id %s", (id) =>
     Effect.gen(function* () {
       const settings = { workload: "broadcast", nodeCount: 2, rate: 20, timeLimit: "1 second" } as const
-      const { anomalies } = yield* test("wide-ids", settings, id)
+      const { anomalies } = yield* test("drops-values-of-peers", settings, id)
       assert.strictEqual(anomalies[0]!.name, "lost")
       assert.include(JSON.stringify(anomalies[0]!.messages), `"msg_id":${id}`)
-      const counted = yield* test("wide-ids", { ...settings, workload: "g-counter" }, id, "counter")
+      const counted = yield* test("drops-values-of-peers", { ...settings, workload: "g-counter" }, id, "counter")
       assert.strictEqual(counted.anomalies[0]!.name, "final-read-unacceptable")
     })
   )
 
   it.effect("has the error on its stderr shown with a request that it never answered", () =>
     Effect.gen(function* () {
-      const { anomalies } = yield* test("logs-its-error", { workload: "echo", nodeCount: 1, timeLimit: "1 second" })
+      const { anomalies } = yield* test("logs-error-without-reply", {
+        workload: "echo",
+        nodeCount: 1,
+        timeLimit: "1 second"
+      })
       const text = anomalies.map(({ message }) => `${message}`).join("\n")
       assert.match(text, /\n {4}n0 wrote to stderr:\n {6}TypeError: Cannot read properties of undefined/)
       assert.lengthOf(text.match(/stderr/g)!, 1)

@@ -7,6 +7,7 @@ import * as JudgedTest from "../../run/JudgedTest.ts"
 import * as TestOptions from "../../run/TestOptions.ts"
 import { judge } from "../../run/TestResult.ts"
 import { tinyHistory } from "../support/record/tinyHistory.ts"
+import { programNamed } from "../support/nodes/programs.ts"
 
 const sent = (seconds: number, src: string, dest: string, body: object): JournalEntry => ({
   timeNanos: seconds * 1e9,
@@ -61,7 +62,7 @@ describe("messages that circulate until the final reads", () => {
 
   it.effect("are reported in simulated time too, if latency keeps them below the limit that stops a test", () =>
     Effect.gen(function* () {
-      const program = `${import.meta.dirname}/../fixtures/nodes/ping-pong.mjs`
+      const program = programNamed("forwards-known-values")
       const settings = { nodeCount: 2, latency: "2 millis", timeLimit: "1 second", recovery: "2 seconds" } as const
       const { result } = yield* JudgedTest.run({ program }, { workload: "broadcast", ...settings })
       assert.deepStrictEqual([result.valid, ...result.warnings.map(({ name }) => name)], [true, "endless-messages"])
@@ -118,7 +119,7 @@ describe("a message that is forwarded whenever it arrives", () => {
 
   it.effect("makes a strict test with the latency of 3d invalid", () =>
     Effect.gen(function* () {
-      const program = `${import.meta.dirname}/../fixtures/nodes/ping-pong.mjs`
+      const program = programNamed("forwards-known-values")
       const settings = { nodeCount: 2, latency: "100 millis", timeLimit: "1 second", strict: true } as const
       const { result } = yield* JudgedTest.run({ program }, { workload: "broadcast", ...settings })
       assert.isFalse(result.valid)

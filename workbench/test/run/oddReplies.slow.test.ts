@@ -13,7 +13,7 @@ describe("ProcessTest", () => {
 
   it.live("finds the bug of a log that is polled at its own offset -1", () =>
     Effect.gen(function* () {
-      const { anomalies } = yield* judged("kafka", "offset-minus-one.mjs", {
+      const { anomalies } = yield* judged("kafka", "lists-minus-one", {
         ...single,
         rate: 300,
         timeLimit: "4 seconds"
@@ -43,7 +43,12 @@ describe("ProcessTest", () => {
   for (const [how, message] of Object.entries(oddReads)) {
     it.live(`explains the loss of values that are returned as ${how}`, () =>
       Effect.gen(function* () {
-        const { anomalies, valid } = yield* judged("broadcast", "odd-reads.mjs", { nodeCount: 2, concurrency: 2 }, how)
+        const { anomalies, valid } = yield* judged(
+          "broadcast",
+          "reads-in-wrong-shape",
+          { nodeCount: 2, concurrency: 2 },
+          how
+        )
         assert.isFalse(valid)
         assert.match(anomalies.find(({ name }) => name === "lost")!.message, message)
       })

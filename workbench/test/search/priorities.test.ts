@@ -10,7 +10,7 @@ import { challenge5b } from "../../../src/challenges/5-log/challenge.ts"
 import { challenge6c } from "../../../src/challenges/6-transactions/challenge.ts"
 import { layer as lists } from "../nodes/reference/lists.ts"
 import { seconds } from "../support/run/testRuns.ts"
-import { bugs } from "./numberedBroadcast.ts"
+import { bugs } from "../nodes/wrong/layers/mishandlesLateNumbers.ts"
 import { lost } from "../support/search/runs.ts"
 
 describe("random priorities", () => {

@@ -9,9 +9,11 @@ import { bodyLength, inFlight } from "../../../pages/data/PageData.ts"
 import type { Answer } from "../../../pages/apps/workshop/Answer.ts"
 import * as Markdown from "../../support/docs/Markdown.ts"
 import { browserPath, open } from "../../support/pages/Browser.ts"
+import { fixture } from "../../support/pages/programs.ts"
 import { Bundle } from "../../support/cli/Bundle.ts"
 import { temporaryDirectory } from "../../support/cli/Printed.ts"
 import { buildGo, buildRust, go, rust } from "../../support/cli/Toolchains.ts"
+import { programNamed } from "../../support/nodes/programs.ts"
 
 const root = join(import.meta.dirname, "../../../..")
 
@@ -42,7 +44,7 @@ const programs: ReadonlyArray<Program> = [
   {
     language: "rust",
     make: (folder) => {
-      copyFileSync(join(import.meta.dirname, "lost.rs"), join(folder, "src/main.rs"))
+      copyFileSync(programNamed("reply-clears-newer-values").replace(/mjs$/, "rs"), join(folder, "src/main.rs"))
       buildRust(folder)
     },
     simulated: ["--bin", "node.wasm"],
@@ -53,7 +55,7 @@ const programs: ReadonlyArray<Program> = [
     language: "js",
     make: (folder) => {
       // The file of the template stays executable.
-      writeFileSync(join(folder, "node.mjs"), readFileSync(join(import.meta.dirname, "lost.mjs")))
+      writeFileSync(join(folder, "node.mjs"), fixture("reply-clears-newer-values"))
     },
     simulated: ["--bin", "node.mjs", "--simulated"],
     process: "./node.mjs"

@@ -8,8 +8,9 @@ import * as Seeds from "../../../world/time/Seeds.ts"
 import { invoke } from "../../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../../support/cli/Printed.ts"
 import { withoutThreads } from "../../support/cli/withoutThreads.ts"
+import { programNamed } from "../../support/nodes/programs.ts"
 
-const program = `${import.meta.dirname}/../../fixtures/verdicts/reportsRace.mjs`
+const program = programNamed("reports-data-race")
 
 /** The remarks of a command about flags. Such a flag must not end the command. */
 const remarksOf = Effect.fnUntraced(function* (out: string, ...args: ReadonlyArray<string>) {

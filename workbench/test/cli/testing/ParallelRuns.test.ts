@@ -8,6 +8,7 @@ import { Bundle } from "../../support/cli/Bundle.ts"
 import { invoke } from "../../support/cli/Invocation.ts"
 import { parsed, temporaryDirectory } from "../../support/cli/Printed.ts"
 import { run, start } from "../../support/cli/Process.ts"
+import { programNamed } from "../../support/nodes/programs.ts"
 
 const ids = Object.keys(official).toSorted()
 
@@ -51,7 +52,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
   it.effect("keeps a run on a thread if Ctrl+C interrupts its shrinking", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
-      const bin = `${import.meta.dirname}/../../fixtures/verdicts/racy.mjs`
+      const bin = programNamed("waits-before-counting")
       const child = yield* start([
         "test",
         "2",

@@ -1,6 +1,7 @@
 import { assert, it } from "glomers/vitest"
 import { Broadcast } from "glomers/protocol"
 import { Effect } from "effect"
+import { programNamed } from "../../support/nodes/programs.ts"
 
 const guests = `${import.meta.dirname}/../../fixtures/guests`
 
@@ -17,7 +18,7 @@ it.simulate(
 
 it.cluster(
   "a program in JavaScript runs as a cluster that the test controls",
-  { program: `${guests}/broadcast.mjs` },
+  { program: programNamed("sends-once") },
   { size: 2 },
   ({ nodes: [one, two] }) =>
     Effect.gen(function* () {

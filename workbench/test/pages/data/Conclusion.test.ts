@@ -7,7 +7,7 @@ import { fromCommand } from "../../../plan/Scenario.ts"
 import * as Conclusion from "../../../pages/data/Conclusion.ts"
 import * as KeyFigures from "../../../pages/data/KeyFigures.ts"
 import * as Series from "../../../pages/data/Series.ts"
-import { fixture, nodeOf, programOf, source } from "../../support/pages/programs.ts"
+import { fixture, nodeOf, programOf } from "../../support/pages/programs.ts"
 import { lineOf, linesOf } from "../../support/pages/data/lines.ts"
 
 const stepsIn = ({ strip }: PageData) => (strip?.rows ?? []).map((row) => ({ isBad: row.isWrong, text: lineOf(row) }))
@@ -189,7 +189,7 @@ node.run()`
 
   it.effect("of a key-value store shows how a write went from node to node", () =>
     Effect.gen(function* () {
-      const program = source("test/fixtures/explain/old-copy.mjs").replace(/"\S*maelstrom.mjs"/, '"./maelstrom.mjs"')
+      const program = fixture("reads-old-replica")
       // With four clients, most writes go to n2, which passes them on.
       const flags = { "time-limit": "5", nemesis: "clock", concurrency: "4" }
       const { data, conclusion } = yield* NodeRun.run({ challenge: "lin-kv", flags }, programOf(program))
@@ -254,7 +254,7 @@ node.run()`
 
   it.effect("that serves as an example shows the answer to each request", () =>
     Effect.gen(function* () {
-      const program = fixture("5c-store")
+      const program = fixture("asks-store-for-each-record")
       const { steps } = yield* tell("5c", 3, program)
       const count = (pattern: RegExp) => steps.filter(({ text }) => pattern.test(text)).length
       assert.isAtLeast(count(/^c → /), 2)

@@ -9,7 +9,7 @@ import { make, type Row, type Strip } from "../../../pages/data/Strip.ts"
 import { execute, reportOf } from "../../../plan/execute.ts"
 import { type Flags, fromCommand } from "../../../plan/Scenario.ts"
 import { planOf } from "../../../plan/ScenarioPlan.ts"
-import { fixture, nodeOf, programOf, source } from "../../support/pages/programs.ts"
+import { fixture, nodeOf, programOf } from "../../support/pages/programs.ts"
 import { lineOf, linesOf } from "../../support/pages/data/lines.ts"
 
 /** The smallest run in which a program fails, as the workshop shows it. */
@@ -42,7 +42,7 @@ describe("the strip of the smallest run", () => {
     Effect.gen(function* () {
       const operations = JSON.stringify([0, 1e8].map((time, value) => ({ time, client: 0, f: "broadcast", value })))
       const flags = { nemesis: "", "time-limit": "1", interventions: "0 cut n0 n4, 0.05 heal", operations }
-      const { advice, data, headline, lines, strip } = yield* smallest("3c", fixture("3c-ack-clears-all"), flags)
+      const { advice, data, headline, lines, strip } = yield* smallest("3c", fixture("ack-clears-outbox"), flags)
       const { facts, steps, title } = Finding.first(data.summary)!.explanation!
       assert.deepStrictEqual([strip.title, strip.facts, strip.rows.length], [title, facts, steps.length])
       steps.forEach((step, index) => assert.deepInclude(strip.rows[index], step))
@@ -59,7 +59,7 @@ describe("the strip of the smallest run", () => {
   it.effect("draws a message that arrived again and again without effect, and calls none in flight lost", () =>
     Effect.gen(function* () {
       const flags = { nemesis: "", "time-limit": "1", operations: script([0, "add", 3], [1, "add", 3]) }
-      const { advice, conclusion, lines, strip } = yield* smallest("4", fixture("4-counter-max"), flags)
+      const { advice, conclusion, lines, strip } = yield* smallest("4", fixture("takes-greatest-total"), flags)
       assert.match(lines.join("\n"), /^n1 → n0 total 3; ↻ the same \d\d more times/m)
       assert.notMatch([conclusion.lead, advice, ...lines, ...strip.facts].join(), /lost|lose|did not arrive/i)
     })
@@ -68,7 +68,7 @@ describe("the strip of the smallest run", () => {
   it.effect("of a record that a node appends twice shows both messages that append it", () =>
     Effect.gen(function* () {
       const flags = { "time-limit": "0.1", operations: script([1, "send", [["send", "9", 1]]]) }
-      const { advice, headline, lines } = yield* smallest("5b", fixture("5b-log-echo"), flags)
+      const { advice, headline, lines } = yield* smallest("5b", fixture("appends-twice"), flags)
       assert.strictEqual(headline, "A record appears twice.")
       assert.match(lines.join("\n"), /n1\.logs\[9\] = \[1\]\n.*n1\.logs\[9\]: \[1\] → \[1, 1\]/)
       assert.notInclude(advice, "different orders")
@@ -78,7 +78,11 @@ describe("the strip of the smallest run", () => {
   it.effect("names the log in each pill", () =>
     Effect.gen(function* () {
       const operations = atOnce([0, "send", [["send", "9", 1]]], [1, "send", [["send", "9", 2]]])
-      const { strip } = yield* smallest("5b", fixture("5b-log-copy"), { "time-limit": "0.1", latency: "5", operations })
+      const { strip } = yield* smallest("5b", fixture("all-nodes-assign-offsets"), {
+        "time-limit": "0.1",
+        latency: "5",
+        operations
+      })
       const changes = strip.rows.flatMap((row) => row.changes).filter(({ name }) => name.startsWith("logs"))
       assert.isNotEmpty(changes)
       changes.forEach(({ text }) => assert.match(text, /^logs\[9\]/))
@@ -90,7 +94,7 @@ describe("the strip of the smallest run", () => {
     () =>
       Effect.gen(function* () {
         const operations = script([0, "txn", [["w", 8, 14]]], [1, "txn", [["r", 9, null]]])
-        const code = fixture("6a-one-node-snapshot")
+        const code = fixture("stores-old-snapshot")
         const { data, strip } = yield* smallest("6a", code, { "time-limit": "0.1", operations })
         assert.match(strip.facts.join(), /overlap on n0/)
         assert.isEmpty(Finding.questions(Finding.first(data.summary)!))
@@ -101,7 +105,7 @@ describe("the strip of the smallest run", () => {
     Effect.gen(function* () {
       const faults = { nemesis: "", interventions: "0.5 crash n1, 0.7 restart n1" }
       const flags = { ...faults, "node-count": "2", "time-limit": "1", operations: script([0, "broadcast", 53]) }
-      const { advice, strip } = yield* smallest("3c", fixture("3c-retry-forever"), flags)
+      const { advice, strip } = yield* smallest("3c", fixture("forgets-neighbours"), flags)
       const crash = strip.rows.findIndex(({ event }) => event?.kind === "crash")
       assert.include(strip.rows[crash - 1]!.holders, "n1")
       assert.deepStrictEqual(strip.rows[crash]!.down, ["n1"])
@@ -112,7 +116,7 @@ describe("the strip of the smallest run", () => {
 
   it.effect.each(["4611686018427387905", "1.0"])("shows messages whose ids and fields hold the number %s", (number) =>
     Effect.gen(function* () {
-      const code = source("test/fixtures/differences/wide-ids.mjs")
+      const code = fixture("drops-values-of-peers")
         .replace(`"type":"tell",`, `"type":"tell","time":${number},`)
         .replaceAll("${process.argv[2]}", number)
       const flags = { "node-count": "2", "time-limit": "1", operations: atOnce([0, "broadcast", 7]) }
@@ -123,7 +127,7 @@ describe("the strip of the smallest run", () => {
   it.effect("shows the message that repeats without end, and calls no message in flight lost", () =>
     Effect.gen(function* () {
       const scenario = { challenge: "3b", flags: { "node-count": "1", operations: atOnce([0, "broadcast", 7]) } }
-      const { conclusion, data } = yield* NodeRun.run(scenario, programOf(fixture("3b-forward-forever")))
+      const { conclusion, data } = yield* NodeRun.run(scenario, programOf(fixture("forwards-to-itself")))
       assert.include(conclusion.lead, `were the same: n0 sent itself {"type":"broadcast","message":7}.`)
       assert.match(lineOf(decisiveOf(data.strip!)), /^n0 → n0 broadcast 7.*↻ the same \d+ more times/)
       assert.notMatch(linesOf(data.strip).join(), /lost/i)
@@ -134,7 +138,7 @@ describe("the strip of the smallest run", () => {
     Effect.gen(function* () {
       const faults = { nemesis: "", interventions: "0 cut n0 n1" }
       const flags = { ...faults, "node-count": "2", "time-limit": "5", operations: atOnce([0, "broadcast", 7]) }
-      const { strip } = yield* smallest("3c", fixture("3c-retry-once"), flags)
+      const { strip } = yield* smallest("3c", fixture("retries-once"), flags)
       const row = decisiveOf(strip)
       assert.match(lineOf(row), /^n0 → n1 gossip 7; LOST: the link is cut; ↻ the same once more/)
       assert.deepStrictEqual(heldIn(row), ["n0.seen = {7}", "n1.seen = {}"])
@@ -150,7 +154,7 @@ describe("the strip of the smallest run", () => {
 
   it.effect("draws the store, and opens at the write that replaced another", () =>
     Effect.gen(function* () {
-      const { strip } = yield* smallest("5b", fixture("5b-lost-update"), { "time-limit": "0.2" })
+      const { strip } = yield* smallest("5b", fixture("overwrites-log"), { "time-limit": "0.2" })
       assert.strictEqual(strip.lanes[1], "lin-kv")
       assert.match(lineOf(decisiveOf(strip)), /^n\d → lin-kv write .*; lin-kv\..*: \[\d+\] → \[\d+\]/)
     })
@@ -169,7 +173,7 @@ describe("the strip of the smallest run", () => {
     () =>
       Effect.gen(function* () {
         const flags = { seed: "13", nemesis: "", "time-limit": "0.1", operations: atOnce([1, "add", 2]) }
-        const { lines } = yield* smallest("4", fixture("4-same-sync"), flags)
+        const { lines } = yield* smallest("4", fixture("syncs-with-same-value"), flags)
         assert.match(lines.join("\n"), /^n\d → seq-kv write key="sync" value=1 ⇒ ok\W+NO CHANGE: .*$[^]*OUT OF DATE/m)
       })
   )
@@ -200,7 +204,7 @@ describe("the strip of the smallest run", () => {
   it.effect("marks a change in a store only at the step that made it", () =>
     Effect.gen(function* () {
       const flags = { seed: "2", nemesis: "", "time-limit": "0.1", operations: atOnce([0, "add", 2], [1, "add", 3]) }
-      const { strip } = yield* smallest("4", fixture("4-random-sync"), flags)
+      const { strip } = yield* smallest("4", fixture("overwrites-total"), flags)
       const changing = strip.rows.filter(({ changes }) => changes.some(({ node }) => node === "seq-kv"))
       assert.deepStrictEqual(new Set(changing.map(({ message }) => message!.type)), new Set(["write"]))
     })
@@ -208,7 +212,7 @@ describe("the strip of the smallest run", () => {
 
   it.effect("blames the final reads that disagree and not the write, and shows the retry that overwrote a value", () =>
     Effect.gen(function* () {
-      const { advice, lines, strip } = yield* smallest("6b", fixture("6b-resend"), { "time-limit": "1" })
+      const { advice, lines, strip } = yield* smallest("6b", fixture("resends-without-versions"), { "time-limit": "1" })
       const wrong = strip.rows.filter(({ isWrong }) => isWrong)
       assert.deepStrictEqual(
         wrong.map(({ text }) => text.includes('"w"')),
@@ -221,7 +225,7 @@ describe("the strip of the smallest run", () => {
 
   it.effect("marks the sender and the handler of a message that changed nothing, and names key and variable", () =>
     Effect.gen(function* () {
-      const { lines, strip } = yield* smallest("6b", fixture("6b-newest-wins"), { "time-limit": "1" })
+      const { lines, strip } = yield* smallest("6b", fixture("ties-between-nodes"), { "time-limit": "1" })
       const row = strip.rows.findLast(
         (each) => each.message?.type === "copy" && each.message.fate === "arrived" && each.changes.length === 0
       )!
@@ -241,7 +245,7 @@ describe("the strip of the smallest run", () => {
   it.effect("shows a refused cas whose request is answered without another attempt", () =>
     Effect.gen(function* () {
       const flags = { nemesis: "", "time-limit": "0.1", operations: atOnce([0, "add", 2], [1, "add", 3]) }
-      const { lines } = yield* smallest("4", fixture("4-cas-ignored"), flags)
+      const { lines } = yield* smallest("4", fixture("ignores-failed-cas"), flags)
       assert.match(lines.join("\n"), /^(n\d) → lin-kv cas .*error 22.*\n(.*\n)?\1 → c add_ok/m)
     })
   )
@@ -352,7 +356,7 @@ describe("the variables of a strip", () => {
 describe("a failed run of a visitor's program", () => {
   it.effect("is explained by the error of the handler that its headline names, and repeated with that program", () =>
     Effect.gen(function* () {
-      const code = fixture("3a-two-mistakes")
+      const code = fixture("misspells-names")
       const operations = JSON.stringify([
         { time: 0, client: 0, f: "read", value: null },
         { time: 1e8, client: 0, f: "broadcast", value: 1 }

@@ -7,8 +7,8 @@ import * as Intervention from "../../../world/faults/Intervention.ts"
 import { defaults } from "../../../run/TestOptions.ts"
 import { CpuTime } from "../../../world/time/CpuTime.ts"
 import { startSearch } from "../../../search/shrink/Shrink.ts"
-import { scenarios } from "../../nodes/broken/scenarios.ts"
-import { shrink } from "./plantedBugs.ts"
+import { scenarios } from "../../nodes/wrong/layers/scenarios.ts"
+import { shrink } from "../../support/search/shrink/firstFailure.ts"
 
 const planted = (workload: string, bug: string) => {
   const scenario = scenarios.find(({ name }) => name === workload)!

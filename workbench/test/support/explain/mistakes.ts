@@ -8,8 +8,9 @@ import * as TestOptions from "../../../run/TestOptions.ts"
 import { judge } from "../../../run/TestResult.ts"
 import { type WorkloadName, workloads } from "../../../workloads/Workloads.ts"
 import * as Watch from "../../../world/guests/Watch.ts"
+import { programNamed } from "../nodes/programs.ts"
 
-const program = `${import.meta.dirname}/../../fixtures/explain/failures/mistakes.mjs`
+const program = programNamed("mistakes")
 
 export type Settings = Parameters<typeof TestOptions.make>[0] & { readonly isWatched?: boolean }
 

@@ -1,11 +1,16 @@
 /** Programs for the workshop's runs. */
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
+import { programNamed } from "../nodes/programs.ts"
 
 /** The text of a file of the workbench. */
-export const source = (path: string) => readFileSync(join(import.meta.dirname, "../../..", path), "utf8")
+const source = (path: string) => readFileSync(join(import.meta.dirname, "../../..", path), "utf8")
 
-export const fixture = (name: string) => source(`test/fixtures/workshop/${name}.mjs`)
+/** The text of a program of the tests, as a visitor of the workshop would write it: without the first comment. */
+export const fixture = (name: string) =>
+  readFileSync(programNamed(name), "utf8")
+    .replace(/^(\/\/.*\n)*/, "")
+    .replace(/"\S*maelstrom.mjs"/, '"./maelstrom.mjs"')
 
 /** One of the workshop's own programs. */
 export const nodeOf = (name: string) => source(`pages/apps/workshop/nodes/${name}.mjs`)

@@ -46,7 +46,7 @@ const keeping = {
 /** Runs `torn-line.mjs`. */
 const keepLines = (variant: string, settings: Omit<JudgedTest.Settings, "workload">) =>
   JudgedTest.run(
-    { program: fixture("torn-line.mjs"), args: [variant] },
+    { program: fixture("trusts-torn-line"), args: [variant] },
     { workload: "broadcast", nodeCount: 1, rate: 10, timeLimit: "5 seconds", ...settings }
   )
 

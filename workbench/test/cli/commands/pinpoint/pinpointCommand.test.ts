@@ -5,8 +5,9 @@ import { Bundle } from "../../../support/cli/Bundle.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { run, start } from "../../../support/cli/Process.ts"
+import { programNamed } from "../../../support/nodes/programs.ts"
 
-const bin = `${import.meta.dirname}/../../../fixtures/nodes/counts-alone.mjs`
+const bin = programNamed("counts-alone")
 
 layer(Layer.mergeAll(NodeServices.layer, Bundle.layer), { excludeTestServices: true })("glomers pinpoint", (it) => {
   it.effect("is suggested by a failed test, and always finds the same moment in the stored run", () =>

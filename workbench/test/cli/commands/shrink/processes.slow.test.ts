@@ -3,8 +3,9 @@ import { assert, layer } from "@effect/vitest"
 import { Effect } from "effect"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { programNamed } from "../../../support/nodes/programs.ts"
 
-const bin = `${import.meta.dirname}/../../../fixtures/nodes/counts-alone.mjs`
+const bin = programNamed("counts-alone")
 
 layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) => {
   it.effect("finds the smallest run of processes, and says how often it fails", () =>

@@ -7,8 +7,9 @@ import { Bundle } from "../../../support/cli/Bundle.ts"
 import { invoke, invokeSearch } from "../../../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { run } from "../../../support/cli/Process.ts"
+import { programNamed } from "../../../support/nodes/programs.ts"
 
-const bin = `${import.meta.dirname}/../../../fixtures/nodes/counts-alone.mjs`
+const bin = programNamed("counts-alone")
 
 layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) => {
   it.effect("shrinks the first failing run that the flags describe", () =>

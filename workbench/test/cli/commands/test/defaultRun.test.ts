@@ -8,8 +8,9 @@ import { isSeparated } from "../../../support/world/faults/isSeparated.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { withoutThreads } from "../../../support/cli/withoutThreads.ts"
+import { programNamed } from "../../../support/nodes/programs.ts"
 
-const tellsOnce = `${import.meta.dirname}/../../../fixtures/nodes/tells-once.mjs`
+const tellsOnce = programNamed("forwards-once")
 
 /** The report of `glomers test`, and the first partition of its run. */
 const test = Effect.fnUntraced(function* (...args: ReadonlyArray<string>) {

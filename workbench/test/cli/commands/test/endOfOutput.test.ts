@@ -5,8 +5,7 @@ import { split } from "../../../../plan/Scenario.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { withoutThreads } from "../../../support/cli/withoutThreads.ts"
-
-const fixture = (name: string) => `${import.meta.dirname}/../../../fixtures/verdicts/${name}.mjs`
+import { programNamed } from "../../../support/nodes/programs.ts"
 
 const glomers = Effect.fnUntraced(function* (...args: ReadonlyArray<string>) {
   const out = yield* temporaryDirectory
@@ -17,7 +16,18 @@ const glomers = Effect.fnUntraced(function* (...args: ReadonlyArray<string>) {
 /** The arguments of the command at the end of a line. */
 const commandIn = (line: string) => split(line.slice(line.indexOf(" test ")))
 
-const racy = ["2", "--bin", fixture("racy"), "--simulated", "--node-count", "1", "--rate", "200", "--time-limit", "1"]
+const racy = [
+  "2",
+  "--bin",
+  programNamed("waits-before-counting"),
+  "--simulated",
+  "--node-count",
+  "1",
+  "--rate",
+  "200",
+  "--time-limit",
+  "1"
+]
 
 layer(NodeServices.layer, { excludeTestServices: true })("the output of glomers test", (it) => {
   it.effect("for all challenges has no remark, says that it is simulated, and ends with the count", () =>
@@ -44,7 +54,16 @@ layer(NodeServices.layer, { excludeTestServices: true })("the output of glomers 
 
   it.effect.each([[[]], [["--simulated"]]])("shows a report of a race detector, which fails --strict: %j", ([host]) =>
     Effect.gen(function* () {
-      const test = ["test", "1", "--bin", fixture("reportsRace"), "--time-limit", "0.2", "--no-shrink", ...host!]
+      const test = [
+        "test",
+        "1",
+        "--bin",
+        programNamed("reports-data-race"),
+        "--time-limit",
+        "0.2",
+        "--no-shrink",
+        ...host!
+      ]
       const race = /data-race: .*\n +in n0, a read at main\.go:23 races with a write at main\.go:21/
       const lenient = yield* glomers(...test, "--seeds", "1..1")
       assert.deepStrictEqual([lenient.code, race.test(lenient.stdout)], [0, true])
@@ -58,7 +77,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the output of glomers 
     })
   )
 
-  const reportsRace = ["test", "1", "--bin", fixture("reportsRace"), "--time-limit", "0.2", "--rate", "50"]
+  const reportsRace = ["test", "1", "--bin", programNamed("reports-data-race"), "--time-limit", "0.2", "--rate", "50"]
 
   it.effect.each([[[]], [["--strict"]], [["--strict", "--seeds", "1..1"]]])(
     "names a reported race once, before other problems, and suggests no shrinking: %j",
@@ -101,7 +120,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the output of glomers 
   it.effect("shows in the table that a valid run has warnings", () =>
     Effect.gen(function* () {
       const bin = `${yield* temporaryDirectory}/throws.mjs`
-      const text = `import { serve } from "${fixture("single")}"\nlet n = 0\nserve("echo", () => { if (++n === 9) throw 1 })`
+      const text = `import { serve } from "${programNamed("single-node")}"\nlet n = 0\nserve("echo", () => { if (++n === 9) throw 1 })`
       yield* (yield* FileSystem.FileSystem).writeFileString(bin, text)
       const { code, stdout } = yield* glomers("test", "1", "--bin", bin, "--simulated", "--time-limit", "3")
       assert.strictEqual(code, 0)
@@ -113,9 +132,15 @@ layer(NodeServices.layer, { excludeTestServices: true })("the output of glomers 
 layer(NodeServices.layer, { excludeTestServices: true })("a mistake in the command line", (it) => {
   const operations = '[{"time":0,"client":99,"f":"broadcast","value":1}]'
   it.effect.each([
-    { args: ["grade", "3z", fixture("racy"), "--simulated"], names: "there is no challenge 3z" },
-    { args: ["grade", "all", fixture("racy"), "--simulated"], names: "glomers grade needs one challenge, got all" },
-    { args: ["grade", "2", fixture("racy"), "--simulated", "--clock-skew", "5"], names: "requires --nemesis clock" },
+    { args: ["grade", "3z", programNamed("waits-before-counting"), "--simulated"], names: "there is no challenge 3z" },
+    {
+      args: ["grade", "all", programNamed("waits-before-counting"), "--simulated"],
+      names: "glomers grade needs one challenge, got all"
+    },
+    {
+      args: ["grade", "2", programNamed("waits-before-counting"), "--simulated", "--clock-skew", "5"],
+      names: "requires --nemesis clock"
+    },
     { args: ["compare", "3b", "--operations", operations], names: "client 99" }
   ])("ends the command with exit code 2, and blames no program: $names", ({ args, names }) =>
     Effect.gen(function* () {

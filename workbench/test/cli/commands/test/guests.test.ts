@@ -6,12 +6,13 @@ import { Bundle } from "../../../support/cli/Bundle.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { run, start } from "../../../support/cli/Process.ts"
+import { programNamed } from "../../../support/nodes/programs.ts"
 
 const guests = `${import.meta.dirname}/../../../fixtures/guests`
 const echo = ["--bin", `${guests}/echo.wasm`]
-const broadcast = ["--bin", `${guests}/broadcast.mjs`, "--simulated"]
+const broadcast = ["--bin", programNamed("sends-once"), "--simulated"]
 
-/** A short test in which the race of `broadcast.mjs` shows with many seeds, but not with all. */
+/** A short test in which the race of `sends-once.mjs` shows with many seeds, but not with all. */
 const racing = [..."3b --node-count 3 --time-limit 3 --rate 10 --loss 0.05".split(" "), ...broadcast]
 
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
@@ -78,7 +79,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const fileSystem = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory
         const bin = `${out}/node.mjs`
-        const source = yield* fileSystem.readFileString(`${guests}/broadcast.mjs`)
+        const source = yield* fileSystem.readFileString(programNamed("sends-once"))
         yield* fileSystem.writeFileString(bin, source)
         const args = ["test", "3a", "--bin", bin, "--simulated", "--time-limit", "1", "--json", "--out", out]
         const [{ stored }] = parsed((yield* run(args)).stdout)
@@ -93,7 +94,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
         const [lossy, calm] = yield* Effect.all([
-          run(["explore", "3b", "--bin", `${guests}/broadcast.mjs`, "--drops", "1", "--out", out]),
+          run(["explore", "3b", "--bin", programNamed("sends-once"), "--drops", "1", "--out", out]),
           run(["explore", "1", ...echo, "--out", out])
         ])
         assert.strictEqual(lossy.code, 1)
@@ -106,7 +107,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     it.effect("are explored with their arguments, and with the messages that they send from timers", () =>
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
-        const program = ["--bin", `${guests}/broadcast.mjs`, "--simulated", "--out", out]
+        const program = ["--bin", programNamed("sends-once"), "--simulated", "--out", out]
         const flags = ["--operations", "1", "--drops", "1"]
         const { code, stdout } = yield* run(["explore", "3b", ...flags, ...program, "--", "--delay", "50"])
         assert.strictEqual(code, 1)
@@ -117,7 +118,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
 
     it.effect("are explored with operations so far apart that their timers fire in between", () =>
       Effect.gen(function* () {
-        const flags = ["--waits", "0", "--bin", `${guests}/broadcast.mjs`, "--out", yield* temporaryDirectory]
+        const flags = ["--waits", "0", "--bin", programNamed("sends-once"), "--out", yield* temporaryDirectory]
         const { code, stdout } = yield* run(["explore", "3b", ...flags, "--", "--delay", "200"])
         assert.strictEqual(code, 0)
         assert.match(stdout, /^2 nodes, 3 operations 300 ms apart, --waits 0: \d+ orders? in /m)
@@ -130,7 +131,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const out = yield* temporaryDirectory
         const { code, stdout } = yield* run(["sweep", ...racing, "--seeds", "1..20", "--no-shrink", "--out", out])
         assert.strictEqual(code, 1)
-        assert.match(stdout, /Again: .* test 3b .*--bin \S+broadcast\.mjs --simulated --seed \d+/)
+        assert.match(stdout, /Again: .* test 3b .*--bin \S+sends-once\.mjs --simulated --seed \d+/)
         const valid = yield* run(["sweep", "1", ...echo, "--seeds", "1..5", "--json", "--out", out])
         assert.deepInclude(parsed(valid.stdout)[0].tally, { runs: 5, valid: 5 })
       })
@@ -140,7 +141,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const other = `${yield* temporaryDirectory}/other.mjs`
-        yield* fileSystem.copyFile(`${guests}/broadcast.mjs`, other)
+        yield* fileSystem.copyFile(programNamed("sends-once"), other)
         const { code, stdout } = yield* run([
           "compare",
           "3a",
@@ -154,7 +155,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         assert.strictEqual(code, 0)
         assert.includeMembers(
           parsed(stdout).map(({ strategy }) => strategy),
-          [`${guests}/broadcast.mjs`, other, "single-node"]
+          [programNamed("sends-once"), other, "single-node"]
         )
       })
     )

@@ -5,8 +5,9 @@ import { Bundle } from "../../../support/cli/Bundle.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { start } from "../../../support/cli/Process.ts"
+import { programNamed } from "../../../support/nodes/programs.ts"
 
-const pingPong = `${import.meta.dirname}/../../../fixtures/nodes/ping-pong.mjs`
+const pingPong = programNamed("forwards-known-values")
 
 /** The exit code and the warnings of a test of processes, and the same from checking the stored run. */
 const warningsOf = Effect.fnUntraced(function* (challenge: string, ...flags: ReadonlyArray<string>) {

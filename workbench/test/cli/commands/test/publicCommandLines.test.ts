@@ -5,9 +5,10 @@ import { parsable } from "../../../../plan/test-flags/Arguments.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { run } from "../../../support/cli/Process.ts"
+import { programNamed } from "../../../support/nodes/programs.ts"
 
 const echo = `${import.meta.dirname}/../../../fixtures/guests/echo.wasm`
-const logsItsError = `${import.meta.dirname}/../../../fixtures/differences/logs-its-error.mjs`
+const logsItsError = programNamed("logs-error-without-reply")
 
 const test = (line: string) =>
   Effect.flatMap(temporaryDirectory, (out) => run(["test", "--out", out, ...line.split(" ")]))

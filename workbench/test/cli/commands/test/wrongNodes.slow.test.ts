@@ -6,8 +6,9 @@ import { notStarted, type Progress } from "../../../../run/TestProgram.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { withoutThreads } from "../../../support/cli/withoutThreads.ts"
+import { programNamed } from "../../../support/nodes/programs.ts"
 
-const bin = `${import.meta.dirname}/../../../fixtures/explain/misleading.mjs`
+const bin = programNamed("misleading")
 
 const test = Effect.fnUntraced(function* (
   flags: string,

@@ -7,7 +7,7 @@ import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { run, start } from "../../../support/cli/Process.ts"
 import { browserPath, open } from "../../../support/pages/Browser.ts"
 
-/** A failed run of `counter-max.mjs` without its pages. Its cause is of a kind that is no longer found. */
+/** A failed run of `takes-greatest-total.mjs` without its pages. Its cause is of a kind that is no longer found. */
 const released = `${import.meta.dirname}/../../../fixtures/released/runs/e12a08c5/g-counter`
 
 const anomalyIn = (folder: string) => JSON.parse(readFileSync(`${folder}/results.json`, "utf8")).anomalies[0]

@@ -6,8 +6,9 @@ import { planOf } from "../../../../plan/ScenarioPlan.ts"
 import * as TestOptions from "../../../../run/TestOptions.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { programNamed } from "../../../support/nodes/programs.ts"
 
-const bin = `${import.meta.dirname}/../../../fixtures/nodes/counts-alone.mjs`
+const bin = programNamed("counts-alone")
 
 /** The `results.json` of a short run. */
 const stored = Effect.fnUntraced(function* (line: string) {

@@ -9,7 +9,7 @@ import * as SimulatedTest from "../../../../run/SimulatedTest.ts"
 import * as Simulation from "../../../../run/Simulation.ts"
 import * as TestOptions from "../../../../run/TestOptions.ts"
 import { workloads } from "../../../../workloads/Workloads.ts"
-import type { Bug } from "../../../search/pinpoint/bugs.ts"
+import type { Bug } from "../../../nodes/wrong/timing/bugs.ts"
 
 /** The run and its answer. Dies if none of forty seeds fails. */
 export const firstFailure = Effect.fn("firstFailure")(function* ({ nodes, options: settings, workload }: Bug) {

@@ -8,6 +8,7 @@ import * as Network from "../../../../world/network/Network.ts"
 import type { RunningNode } from "../../../../world/hosts/NodeHost.ts"
 import * as Process from "../../../../world/hosts/process/Process.ts"
 import { realTime } from "../../../../world/time/Timeline.ts"
+import { programNamed } from "../../nodes/programs.ts"
 
 export const n0 = NodeId.make("n0")
 export const n1 = NodeId.make("n1")
@@ -18,8 +19,9 @@ export const Count = Rpc.make("count", { reply: { asked: Schema.Int, pid: Schema
 /** A client's timeout that no test reaches. */
 export const untilReply = Duration.hours(1)
 
-/** The path of a node among the fixtures. */
-export const fixture = (name: string): string => `${import.meta.dirname}/../../../fixtures/nodes/${name}`
+/** The path of a file among the fixtures, or of the program of the catalogue whose name has no extension. */
+export const fixture = (name: string): string =>
+  name.includes(".") ? `${import.meta.dirname}/../../../fixtures/nodes/${name}` : programNamed(name)
 
 /** A network in real time and a host, whose nodes run a fixture with an argument unless the options say otherwise. */
 export const make = Effect.fnUntraced(function* (

@@ -86,7 +86,7 @@ describe("Process", () => {
   for (const [how, text] of misdeeds) {
     it.live(`reports a node that is told to ${how}, with the last lines of its log`, () =>
       Effect.gen(function* () {
-        const { host, init } = yield* make("misbehave.mjs", how)
+        const { host, init } = yield* make("misbehaves", how)
         const node = yield* host.start(n0)
         yield* Effect.forkChild(Effect.exit(init(n0)))
         const failure = yield* Effect.flip(node.failure)
@@ -102,7 +102,7 @@ describe("Process", () => {
 
   it.live("reports a node that closes its stdin", () =>
     Effect.gen(function* () {
-      const { host, init } = yield* make("misbehave.mjs", "close-stdin")
+      const { host, init } = yield* make("misbehaves", "close-stdin")
       const node = yield* host.start(n0)
       yield* logged(node, /(closed)/)
       yield* Effect.forkChild(Effect.exit(init(n0)))
@@ -113,7 +113,7 @@ describe("Process", () => {
 
   it.live("keeps the log of a node that never answers", () =>
     Effect.gen(function* () {
-      const { host, connect } = yield* make("misbehave.mjs", "never-answer")
+      const { host, connect } = yield* make("misbehaves", "never-answer")
       const node = yield* host.start(n0)
       const error = yield* Effect.flip(connect(n0, Duration.millis(300)).call(Echo.echo, { echo: 1 }))
       assert.strictEqual(error._tag, "Timeout")
@@ -133,11 +133,11 @@ describe("Process", () => {
         return yield* node.complaint!.pipe(Effect.repeat({ until, schedule: Schedule.spaced("20 millis") }))
       })
       assert.match(
-        (yield* complaint("misbehave.mjs", "never-answer", () => true))!,
+        (yield* complaint("misbehaves", "never-answer", () => true))!,
         /^has printed nothing on stdout: .* flushed/
       )
       assert.strictEqual(
-        yield* complaint("misbehave.mjs", "print-without-newline", (text) => !text?.startsWith("has printed nothing")),
+        yield* complaint("misbehaves", "print-without-newline", (text) => !text?.startsWith("has printed nothing")),
         "has printed 66 characters on stdout without a newline, which must end each message: " +
           '{"src":"n0","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}'
       )
@@ -188,7 +188,7 @@ describe("Process", () => {
 
   it.live("leaves no process behind when its scope closes, even one that ignores SIGTERM", () =>
     Effect.gen(function* () {
-      const { host, init } = yield* make("misbehave.mjs", "ignore-sigterm")
+      const { host, init } = yield* make("misbehaves", "ignore-sigterm")
       const scope = yield* Scope.make()
       const node = yield* Scope.provide(host.start(n0), scope)
       yield* Effect.forkChild(Effect.exit(init(n0)))
@@ -203,7 +203,7 @@ describe("Process", () => {
 
   it.live("leaves no child process of a node behind", () =>
     Effect.gen(function* () {
-      const { host, init } = yield* make("misbehave.mjs", "have-children")
+      const { host, init } = yield* make("misbehaves", "have-children")
       const scope = yield* Scope.make()
       const node = yield* Scope.provide(host.start(n0), scope)
       yield* Effect.forkChild(Effect.exit(init(n0)))
@@ -245,7 +245,7 @@ describe("Process", () => {
         latencyMillis: 0,
         journal: []
       }
-      const { host } = yield* make("misbehave.mjs", "print-at-once", { network })
+      const { host } = yield* make("misbehaves", "print-at-once", { network })
       const node = yield* host.start(n0)
       const failure = yield* Effect.flip(node.failure)
       assert.strictEqual(failure.message, "n0 printed text that cannot be read: RangeError: too much")

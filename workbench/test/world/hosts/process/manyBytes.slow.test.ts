@@ -28,7 +28,7 @@ describe("Process", () => {
         latencyMillis: 0,
         journal: []
       }
-      const { host } = yield* make("misbehave.mjs", "never-read", { network })
+      const { host } = yield* make("misbehaves", "never-read", { network })
       const node = yield* host.start(n0)
       const receive = yield* Deferred.await(deliver)
       receive({ src: n1, dest: n0, body: { type: "init" } })

@@ -1,0 +1,33 @@
+// Lets a lower committed offset replace a higher one.
+// `glomers test 5b --strict --rate 200 --latency 20 --concurrency 20 --time-limit 3` finds nonmonotonic-commit.
+import { Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
+
+const node = new Node()
+
+const logs = {}
+const committed = {}
+
+function on(type, f) {
+  node.on(type, (src, body) => (node.id === "n0" ? f(body) : node.call("n0", body)))
+}
+
+on("send", ({ key, msg }) => {
+  logs[key] ??= []
+  return { offset: logs[key].push(msg) - 1 }
+})
+
+on("poll", ({ offsets }) => {
+  const msgs = {}
+  for (const [key, from] of Object.entries(offsets)) {
+    msgs[key] = (logs[key] ?? []).slice(from).map((msg, index) => [from + index, msg])
+  }
+  return { msgs }
+})
+
+on("commit_offsets", ({ offsets }) => {
+  Object.assign(committed, offsets)
+})
+
+on("list_committed_offsets", () => ({ offsets: committed }))
+
+node.run()

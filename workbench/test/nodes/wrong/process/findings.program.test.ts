@@ -1,0 +1,47 @@
+import { assert, layer } from "@effect/vitest"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Effect } from "effect"
+import { awaitGone } from "../../../support/world/hosts/processCluster.ts"
+import { testOf } from "../../../support/nodes/wrong/process/testOf.ts"
+
+/** The error on stderr for each node that prevents a verdict. */
+const problems = {
+  "exits-at-once":
+    "n0 exited with code 3, expected it to run until the test is over\n" +
+    "Its last lines on stderr:\n  there is no configuration",
+  "exits-later": "n0 exited with code 0, expected it to run until the test is over",
+  "closes-stdout": "n0 closed its stdout, expected it to answer there until the test is over",
+  "prints-binary":
+    "n0 printed a line on stdout that is not JSON (what is meant for people belongs on stderr): " +
+    String.raw`\u001b[2J\u0000` +
+    String.raw`���\u0007`,
+  "forges-senders":
+    `n0 sent a message in another's name: expected "src":"n0", got "src":"n1": ` +
+    '{"src":"n1","dest":"c1","body":{"type":"echo_ok","in_reply_to":2,"echo":"Please echo 33"}}',
+  "nests-deeply":
+    "n0 printed a line on stdout that is nested more than 1000 levels deep: " +
+    `${'{"src":"n0","dest":"c1","body":{"type":"echo_ok","in_reply_to":2,"echo":'.padEnd(200, "[")}… (200074 characters)`
+}
+
+layer(NodeServices.layer, { excludeTestServices: true })("glomers test --bin", (it) => {
+  it.effect.each(Object.entries(problems))("says in one line what a node does wrong: %s", ([name, problem]) =>
+    Effect.gen(function* () {
+      assert.deepStrictEqual(yield* testOf(name), {
+        code: 2,
+        stdout: "",
+        stderr: `glomers: challenge 1, seed 0: ${problem}\n`
+      })
+    })
+  )
+
+  it.effect.each(["leaves-a-daemon", "ignores-signals"])(
+    "exits soon after a test, and leaves no process of the node behind: %s",
+    (name) =>
+      Effect.gen(function* () {
+        const { code, stderr } = yield* testOf(name, "--log-stderr", "--json")
+        assert.strictEqual(code, 0)
+        const id = Number(/n0: \w+ (\d+)/.exec(stderr)?.[1])
+        yield* awaitGone(id)
+      })
+  )
+})
