@@ -160,6 +160,7 @@ export const make = Effect.fnUntraced(function* <A, S>(
         return Effect.die(action.defect).pipe(haltOnDefect, annotated, Effect.provideContext(context))
       case "Deliver":
       case "Merge":
+        // `AtomicStep` has applied these within the step.
         return Effect.void
     }
   }
@@ -167,6 +168,7 @@ export const make = Effect.fnUntraced(function* <A, S>(
   // The first step precedes any message. Its actions run only once the receivers below can handle the replies.
   const started = steps.start()
   if (hasOutputCommit && recovered !== undefined) {
+    // The disk has every item of this node that a peer has seen, so the node need not wait for its peers.
     yield* Deferred.succeed(caughtUp, undefined)
   }
   yield* StateTransfer.serve(transfers)
