@@ -133,11 +133,11 @@ const casesOf = (
   visibility: ReadonlySet<AnomalyName>
 ): Elle.Judgement => {
   const { accesses } = options
-  const versions = versionOrder(history, options)
+  const { cyclic, graph: versions, witnessOf } = versionOrder(history, options)
   const { writers } = writersOf(history, accesses)
   const order = Elle.additionalOrder(forbidden)
   const cases = [
-    ...Elle.anomaliesOf({ history, accesses, versions: versions.graph, writers, order }, versions.cyclic),
+    ...Elle.anomaliesOf({ history, accesses, versions, witnessOf, writers, order }, cyclic),
     ...visibilityAnomalies(history, visibility)
   ]
   return Elle.judge(cases, forbidden)

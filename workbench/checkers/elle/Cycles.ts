@@ -5,9 +5,7 @@
  * every shape that has a name (G0, G1c, …). It also proves which consistency models some cycle rules out, even if it
  * finds no named cycle.
  */
-import type { Anomaly } from "../Verdict.ts"
 import { found } from "../findings/Finding.ts"
-import type * as Facts from "../findings/transactions.ts"
 import { jepsenOperation } from "../../record/JepsenKeys.ts"
 import {
   type AnomalyName,
@@ -16,9 +14,10 @@ import {
   generalizations,
   strongerModels
 } from "./ConsistencyModel.ts"
-import { type Dependencies, type Dependency, dependency, picture, principal, Relation } from "./DependencyGraph.ts"
+import { type Dependencies, type Dependency, dependency, principal, Relation } from "./DependencyGraph.ts"
 import * as Digraph from "./Digraph.ts"
-import { among, type AnomalyCase, entries, operation, valueOf, versionOf, versionRecord } from "./Explanation.ts"
+import { anomalyOf, explainCycle, proofOf, type Shape } from "./CycleProof.ts"
+import { type AnomalyCase, entries, operation, valueOf, versionRecord } from "./Explanation.ts"
 import { entryOf, type Transaction, type TransactionHistory } from "./Transaction.ts"
 
 const { ww, wr, rw, process, realtime } = Relation
@@ -53,7 +52,7 @@ const namedCycles = ({ graph, transactions }: Subgraph, dependencies: Dependenci
       const relation = additional === "none" ? 0 : Relation[additional]
       const cycle = implied.has(anomaly) ? undefined : findCycle(explained, shape, relation)
       if (cycle !== undefined) {
-        cycles.push(cycleCase(history, stepsOf(cycle, { graph: explained, transactions }, dependencies)))
+        cycles.push(cycleCase(dependencies, stepsOf(cycle, { graph: explained, transactions }, dependencies)))
         generalizations([anomaly]).forEach((general) => implied.add(general))
       }
     }
@@ -68,32 +67,16 @@ const stepsOf = (cycle: ReadonlyArray<number>, { graph, transactions }: Subgraph
     return dependency(dependencies, transactions[from]!, transactions[to]!, Digraph.relationsBetween(graph, from, to))
   })
 
-const cycleCase = (history: TransactionHistory, steps: ReadonlyArray<Dependency>): AnomalyCase => ({
+const cycleCase = (dependencies: Dependencies, steps: ReadonlyArray<Dependency>): AnomalyCase => ({
   anomaly: anomalyOf(steps),
   size: steps.length,
   record: {
     cycle: [...steps, ...steps.slice(0, 1)].map(({ from }) => operation(from)),
-    steps: steps.map((step) => stepRecord(history, step)),
+    steps: steps.map((step) => stepRecord(dependencies.history, step)),
     type: anomalyOf(steps)
   },
-  explain: () => explainCycle(history, steps)
+  explain: () => explainCycle(dependencies, steps)
 })
-
-/** Adya's name for the data dependencies of a cycle, with the additional order that it needs. */
-const anomalyOf = (steps: ReadonlyArray<Dependency>): AnomalyName => {
-  const has = (order: string): boolean => steps.some(({ relation }) => relation === order)
-  return `${shapeOf(steps)}${has("realtime") ? "-realtime" : has("process") ? "-process" : ""}`
-}
-
-const shapeOf = (steps: ReadonlyArray<Dependency>): Shape => {
-  const relations = steps.map(({ relation }) => relation)
-  const antiDependencies = relations.filter((relation) => relation === "rw").length
-  const adjacent = relations.some((relation, index) => relation === "rw" && relations.at(index - 1) === "rw")
-  if (antiDependencies === 0) {
-    return relations.includes("wr") ? "G1c" : "G0"
-  }
-  return antiDependencies === 1 ? "G-single-item" : adjacent ? "G2-item" : "G-nonadjacent-item"
-}
 
 const stepRecord = (history: TransactionHistory, { relation, from, to, version, next }: Dependency) => {
   if (version === undefined) {
@@ -103,39 +86,6 @@ const stepRecord = (history: TransactionHistory, { relation, from, to, version, 
   }
   const record = { type: relation, ...versionRecord(history, version) }
   return next === undefined ? record : { ...record, "value'": valueOf(history, next) }
-}
-
-export const explainCycle = (
-  history: TransactionHistory,
-  steps: ReadonlyArray<Dependency>,
-  name = anomalyOf(steps)
-): Anomaly => {
-  const transactions = steps.map(({ from }) => from)
-  return among(
-    transactions,
-    { kind: shapeOf(steps), name, steps: steps.map((step) => factsOf(history, step, transactions)) },
-    entries(transactions, beginnings(steps)),
-    { picture: picture(history, steps) }
-  )
-}
-
-/** The invocations that prove that a transaction began after another had ended. */
-export const beginnings = (steps: ReadonlyArray<Dependency>) =>
-  steps.flatMap(({ relation, to }) => (relation === "realtime" ? [to.invocation] : []))
-
-/** The facts of a dependency between two of the transactions T1, T2, … */
-export const factsOf = (
-  history: TransactionHistory,
-  { from, next, relation, to, version }: Dependency,
-  transactions: ReadonlyArray<Transaction>
-): Facts.Dependency => {
-  const ends = { from: transactions.indexOf(from) + 1, to: transactions.indexOf(to) + 1 }
-  if (relation === "realtime") {
-    return { ...ends, relation }
-  }
-  return relation === "process" || version === undefined
-    ? { ...ends, relation: "process", process: Number(entryOf(from).process) }
-    : { ...ends, relation, ...versionOf(history, version), next: next === undefined ? null : valueOf(history, next) }
 }
 
 /**
@@ -148,7 +98,6 @@ export const factsOf = (
  * - `G2-item`: at least one rw.
  */
 const shapes = ["G0", "G1c", "G-single-item", "G-nonadjacent-item", "G2-item"] as const
-export type Shape = (typeof shapes)[number]
 
 /**
  * Finds a cycle of a shape. The result has its vertices in order, without repeating the first vertex.
@@ -298,9 +247,22 @@ const existingCycleCase = (
       const graph = Digraph.mapRelations(part, (all) => principal(history.over, all & relations))
       // Snapshot isolation gets no example, since `plainCycle` ignores which anti-dependencies are adjacent.
       const example = antiDependencyHops ? undefined : Digraph.plainCycle(graph)
-      return example === undefined
-        ? found({ kind: "unnamed-cycle", name: anomaly, count: vertices.length, model: friendlyName(model) }, proof)
-        : explainCycle(history, stepsOf(example, { graph, transactions }, dependencies), anomaly)
+      if (example !== undefined) {
+        return explainCycle(dependencies, stepsOf(example, { graph, transactions }, dependencies), anomaly)
+      }
+      const steps = Digraph.edgesOf(part).flatMap(({ source, target }) => {
+        const all = Digraph.relationsBetween(part, source, target) & (relations | rw)
+        const [from, to] = [transactions[source]!, transactions[target]!]
+        return all === 0 ? [] : dependency(dependencies, from, to, principal(history.over, all))
+      })
+      const { operations } = proofOf(dependencies, transactions, steps.length > maxWitnessed ? [] : steps)
+      return found(
+        { kind: "unnamed-cycle", name: anomaly, count: vertices.length, model: friendlyName(model) },
+        operations
+      )
     }
   }
 }
+
+/** A witness takes a pass over the history, so a component with more dependencies is shown without witnesses. */
+const maxWitnessed = 100

@@ -16,13 +16,14 @@ import {
   type Transaction,
   type TransactionHistory
 } from "./Transaction.ts"
-import { readersOf, type Writers } from "./Versions.ts"
+import { readersOf, type WitnessOf, type Writers } from "./Versions.ts"
 
 /**
  * The inputs of the graph.
  *
  * - `accesses`: the reads and writes that count.
  * - `versions`: the order of versions, with edges from each version to later versions of the same key.
+ * - `witnessOf`: the transactions that show an edge between versions of a register.
  * - `writers`: the transaction that wrote each version.
  * - `order`: the additional order of transactions.
  */
@@ -30,6 +31,7 @@ export interface Dependencies {
   readonly history: TransactionHistory
   readonly accesses: Accesses
   readonly versions: Digraph.Digraph
+  readonly witnessOf?: WitnessOf
   readonly writers: Writers
   readonly order: AdditionalOrder
 }

@@ -18,7 +18,7 @@
  *    (ww), read (wr) or missed (rw) another transaction's write.
  * 5. `Cycles.ts`: cycles in this graph are anomalies: G0 if all dependencies are ww, G1c if there is no rw,
  *    G-single-item with one rw, G-nonadjacent-item with several of which no two are adjacent, G2-item otherwise.
- *    `Digraph.ts` has the graph algorithms.
+ *    `Digraph.ts` has the graph algorithms, and `CycleProof.ts` collects the operations that prove a cycle.
  * 6. `ConsistencyModel.ts`: which models exist, and which anomalies each of them forbids.
  *
  * This file puts the steps together, and `Explanation.ts` makes findings of anomalies. The checkers of the workloads

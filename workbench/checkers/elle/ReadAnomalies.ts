@@ -26,7 +26,7 @@ import {
   type Transaction,
   type TransactionHistory
 } from "./Transaction.ts"
-import { lastWriters, type ListOrder } from "./Versions.ts"
+import { lastWriters, type ListOrder, listWitness } from "./Versions.ts"
 
 /**
  * G1a, aborted read: a committed transaction read a value that only an aborted transaction wrote (Adya, "Weak
@@ -232,7 +232,12 @@ const dirtyUpdates = (history: TransactionHistory, { versions }: ListOrder): Rea
       const both = [writers[aborted]!, writers[after]!]
       const [version, next] = [versionOf(history, aborted), valueOf(history, after)]
       const record = { key: version.key, values: [version.value, next], txns: both.map(operation) }
-      return caseOf(both, { kind: "dirty-update", ...version, next }, record)
+      const explain = () => {
+        const { reader } = listWitness(history, aborted, after)!
+        const all = [...new Set([...both, reader])]
+        return among(all, { kind: "dirty-update", ...version, next, reader: all.indexOf(reader) + 1 })
+      }
+      return { anomaly: "dirty-update" as const, size: both.length, record, explain }
     })
   })
 }

@@ -51,7 +51,7 @@ export interface VersionOrderOptions {
 
 /**
  * Infers the order of versions, adding one source at a time, as Elle does. The `graph` has edges from a version to some
- * or all later versions of its key. `cyclic` has the cycles that had to be left out.
+ * or all later versions of its key. `cyclic` has the cycles that had to be left out. `witnessOf` explains an edge.
  */
 export const versionOrder = (history: TransactionHistory, options: VersionOrderOptions) => {
   const { accesses, linearizableKeys, sequentialKeys } = options
@@ -71,7 +71,7 @@ export const versionOrder = (history: TransactionHistory, options: VersionOrderO
   // The sources nearly always agree.
   const whole = graphOf(used)
   if (Digraph.cyclicComponents(whole).length === 0) {
-    return { graph: whole, cyclic: [] }
+    return { graph: whole, cyclic: [], witnessOf: registerWitnesses(history, used) }
   }
   let trusted: typeof all = []
   let cyclic: ReadonlyArray<AnomalyCase> = []
@@ -84,7 +84,48 @@ export const versionOrder = (history: TransactionHistory, options: VersionOrderO
     const sources = combined.map(([name]) => name)
     cyclic = cyclic.concat(cycles.map((versions) => cyclicVersionsCase(history, versions, sources)))
   }
-  return { graph: graphOf(trusted), cyclic }
+  return { graph: graphOf(trusted), cyclic, witnessOf: registerWitnesses(history, trusted) }
+}
+
+/** The transactions that show that one version of a key came before another, see `Facts.Witness`. */
+export type Witness =
+  | { readonly reader: Transaction; readonly hasNext: boolean }
+  | { readonly earlier: Transaction; readonly later: Transaction; readonly order: "process" | "realtime" }
+
+/** Undefined if the order needs no witness: the version is the initial one, or the writer of `next` had seen it. */
+export type WitnessOf = (version: number, next: number) => Witness | undefined
+
+const registerWitnesses =
+  (history: TransactionHistory, sources: ReadonlyArray<readonly [name: string, ...unknown[]]>): WitnessOf =>
+  (version, next) => {
+    const follows = (write: MicroOperation) =>
+      isWrite(write) && write.version === next && earlier(write).some((access) => access.version === version)
+    if (
+      history.versions.second(version) === history.initial ||
+      history.committed.some(({ microOperations }) => microOperations.some(follows))
+    ) {
+      return undefined
+    }
+    const spans = spansByKey(history).get(history.versions.first(version)) ?? []
+    const orders = [
+      ["process", "sequential-keys"],
+      ["realtime", "linearizable-keys"]
+    ] as const
+    return orders
+      .filter(([, source]) => sources.some(([name]) => name === source))
+      .flatMap(([order]) =>
+        [...precedence[order](spans)]
+          .filter(([{ last }, { first }]) => last === version && first === next)
+          .map(([one, other]) => ({ earlier: one.transaction, later: other.transaction, order }))
+      )[0]
+  }
+
+/** The first read of a list that has both elements in this order, or else the first that ends with `version`. */
+export const listWitness = ({ reads }: TransactionHistory, version: number, next: number) => {
+  const having = reads.filter(({ elements }) => elements!.includes(version))
+  const both = having.find(({ elements }) => elements!.indexOf(next) > elements!.indexOf(version))
+  const read = both ?? having.find(({ elements }) => !elements!.includes(next))
+  return read && { reader: read.transaction, hasNext: both !== undefined }
 }
 
 const cyclicVersionsCase = (
@@ -145,23 +186,29 @@ const innerWriteOrder = ({ committed, initial }: TransactionHistory, edges: Edge
 
 // If one transaction precedes another, its last version of a key precedes the other transaction's first version.
 const accessOrder = (history: TransactionHistory, order: Order, edges: EdgeList): void => {
-  const byKey = new Map<number, Array<Spanning & { readonly first: number; readonly last: number }>>()
-  for (const { completion, externalReads, externalWrites, invocation, status } of history.transactions) {
-    for (const key of new Set(status === "fail" ? [] : [...externalReads, ...externalWrites].map(({ key }) => key))) {
-      const read = externalReads.find((access) => access.key === key)
-      const last = externalWrites.find((access) => access.key === key) ?? read!
-      // Elle ignores a null that was read before a write.
-      const first = read === undefined || read.value === history.initial ? last : read
-      append(byKey, key, { status, invocation, completion, first: first.version, last: last.version })
-    }
-  }
-  for (const ofKey of byKey.values()) {
+  for (const ofKey of spansByKey(history).values()) {
     for (const [{ last }, { first }] of order(ofKey)) {
       if (last !== first) {
         edges.add(last, first)
       }
     }
   }
+}
+
+/** For each key the transactions that accessed it, with the first and the last version that they knew. */
+const spansByKey = (history: TransactionHistory) => {
+  const byKey = new Map<number, Array<Spanning & { transaction: Transaction; first: number; last: number }>>()
+  for (const transaction of history.transactions) {
+    const { completion, externalReads, externalWrites, invocation, status } = transaction
+    for (const key of new Set(status === "fail" ? [] : [...externalReads, ...externalWrites].map(({ key }) => key))) {
+      const read = externalReads.find((access) => access.key === key)
+      const last = externalWrites.find((access) => access.key === key) ?? read!
+      // Elle ignores a null that was read before a write.
+      const first = read === undefined || read.value === history.initial ? last : read
+      append(byKey, key, { status, invocation, completion, transaction, first: first.version, last: last.version })
+    }
+  }
+  return byKey
 }
 
 /** The transaction that wrote each version, if there is one. */

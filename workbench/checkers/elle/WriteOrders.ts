@@ -17,18 +17,11 @@ import { append } from "../../data/MultiMap.ts"
 import * as Finding from "../findings/Finding.ts"
 import { choose, type Constraint, contradiction, independent } from "./Choices.ts"
 import { type AnomalyName, friendlyName, weakerModels } from "./ConsistencyModel.ts"
-import {
-  type AcyclicPart,
-  acyclicParts,
-  beginnings,
-  explainCycle,
-  factsOf,
-  nameOf,
-  nonadjacentProduct
-} from "./Cycles.ts"
+import { explainCycle, proofOf } from "./CycleProof.ts"
+import { type AcyclicPart, acyclicParts, nameOf, nonadjacentProduct } from "./Cycles.ts"
 import { type Dependency, Relation, type RelationName } from "./DependencyGraph.ts"
 import * as Digraph from "./Digraph.ts"
-import { among, entries, valueOf, versionOf } from "./Explanation.ts"
+import { among, valueOf, versionOf } from "./Explanation.ts"
 import {
   type Accesses,
   allAccesses,
@@ -70,17 +63,18 @@ export const impossibleOrders = (
 
 const explain = (history: TransactionHistory, { model }: AcyclicPart, cycles: ReadonlyArray<Cycle>): Anomaly => {
   if (cycles.length === 1) {
-    return explainCycle(history, cycles[0]!)
+    return explainCycle({ history }, cycles[0]!)
   }
-  const transactions = [...new Set(cycles.flat().flatMap(({ from }) => from))].toSorted((a, b) => a.index - b.index)
+  const members = [...new Set(cycles.flat().flatMap(({ from }) => from))].toSorted((a, b) => a.index - b.index)
+  const { factsOf, operations, transactions } = proofOf({ history }, members, cycles.flat())
   const cases = cycles.map((cycle) => ({
     assumed: cycle.flatMap(({ assumes }) =>
       assumes ? { ...versionOf(history, assumes[0]), next: valueOf(history, assumes[1]) } : []
     ),
-    steps: cycle.map((step) => factsOf(history, step, transactions))
+    steps: cycle.map(factsOf)
   }))
   const finding = { kind: "cycle-in-every-order", name: nameOf(model), cycles: cases } as const
-  return among(transactions, finding, entries(transactions, beginnings(cycles.flat())))
+  return among(transactions, finding, operations)
 }
 
 /** A dependency that may only hold if one version came before another. */

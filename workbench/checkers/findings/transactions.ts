@@ -1,5 +1,6 @@
 /** Anomalies of transactions over registers or lists. In their facts, transaction 1 is shown as T1. */
 import { canonical, label } from "../../data/JsonValue.ts"
+import { list } from "../../data/list.ts"
 import { type Citations, type Common, type Descriptions, spreading } from "./Description.ts"
 
 /** A value of a register, or the last element of a list. It is null before the first write. */
@@ -8,9 +9,17 @@ export type Version = { over: "registers" | "lists"; key: unknown; value: unknow
 /** A version, and the value or the list that a read of its key returned. */
 type Read = Version & { read: unknown }
 
+/**
+ * What shows that a version came before the next. For a list, `reader` read a list with the version, and with or
+ * without the next element. For a register, `earlier` had the version, and `later` began afterwards and had the next.
+ */
+export type Witness =
+  | { reader: number; hasNext: boolean }
+  | { earlier: number; later: number; order: "process" | "realtime"; verb: "read" | "wrote" }
+
 /** Why one transaction precedes another: by a version and the value that replaced it, a process, or real time. */
 export type Dependency = { from: number; to: number } & (
-  | (Version & { relation: "ww" | "wr" | "rw"; next: unknown })
+  | (Version & { relation: "ww" | "wr" | "rw"; next: unknown; shownBy?: Witness })
   | { relation: "process"; process: number }
   | { relation: "realtime" }
 )
@@ -56,8 +65,20 @@ const dependency = (step: Dependency): string => {
     case "wr":
       return `${first} ${wrote(step)}, which ${second} read`
     default:
-      return `${first} ${step.relation === "ww" ? wrote(step) : `read ${state(step)}`} before ${second} ${replaced(step)} ${label(step.next)}`
+      return `${first} ${step.relation === "ww" ? wrote(step) : `read ${state(step)}`} before ${second} ${replaced(step)} ${label(step.next)}${witness(step)}`
   }
+}
+
+const witness = ({ next, shownBy, value }: Version & { next: unknown; shownBy?: Witness }): string => {
+  if (shownBy === undefined) {
+    return ""
+  }
+  if ("reader" in shownBy) {
+    return ` (T${shownBy.reader} read ${label(value)} ${shownBy.hasNext ? "before" : "without"} ${label(next)} in that list)`
+  }
+  const { earlier, later, order, verb } = shownBy
+  const after = order === "process" ? `its process had run T${earlier}` : `T${earlier} had ended`
+  return ` (T${later} ${verb} ${label(next)} after ${after} with ${label(value)})`
 }
 
 const atomicWrites = [
@@ -84,9 +105,23 @@ const contradiction = {
 const cycle = (meaning: string) => ({
   ...contradiction,
   meaning,
-  sentence: ({ steps }: { steps: ReadonlyArray<Dependency> }, { cast }: Citations) =>
-    `${cast}${steps.map(dependency).join("; ")}; so ${steps.length === 1 ? "it" : "each of them"} would have to come before itself`
+  sentence: ({ steps, transactions = [] }: Common & { steps: ReadonlyArray<Dependency> }, { cast }: Citations) =>
+    `${cast}${steps.map(dependency).join("; ")}; so ${members(steps.length, transactions.length)} would have to come before itself`
 })
+
+const members = (count: number, all: number): string =>
+  count >= all
+    ? count === 1
+      ? "it"
+      : "each of them"
+    : `${count === 1 ? "" : "each of "}${list(Array.from({ length: count }, (_, index) => `T${index + 1}`))}`
+
+/** The members of the cycles come first among the transactions. Any others only show what a step rests on. */
+const everyOrder = (cycles: ReadonlyArray<Assumed>, all: ReadonlyArray<string>): string => {
+  const { size } = new Set(cycles.flatMap(({ steps }) => steps.map(({ from }) => from)))
+  const witnesses = all.length > size ? `, given what ${all.slice(size).join(", ")} read` : ""
+  return `${all.slice(0, size).join(", ")} depend on each other in a cycle, whatever the order of their writes${witnesses}`
+}
 
 const dirtyWrite = { headline: "Two writes, out of order.", questions: { always: atomicWrites } }
 
@@ -125,7 +160,10 @@ export const transactions = {
     meaning: "Every possible order of the writes leads to a cycle that a consistency model does not allow.",
     sentence: ({ cycles, transactions = [] }: Common & { cycles: ReadonlyArray<Assumed> }, { T }) =>
       [
-        `${transactions.map((_, index) => T(index + 1)).join(", ")} depend on each other in a cycle, whatever the order of their writes`,
+        everyOrder(
+          cycles,
+          transactions.map((_, index) => T(index + 1))
+        ),
         ...cycles.map(({ assumed, steps }) => {
           const orders = assumed.map(
             ({ key, next, value }) => `key ${label(key)} got ${label(value)} before ${label(next)}`
@@ -210,8 +248,9 @@ export const transactions = {
   "dirty-update": {
     headline: "An aborted write stayed.",
     meaning: "A transaction appended behind an aborted write, which is also G1a.",
-    sentence: (facts: Version & { next: unknown }, { T }) =>
-      `${T(1)} ${wrote(facts)} and was aborted, but ${T(2)} appended ${label(facts.next)} behind it`
+    sentence: (facts: Version & { next: unknown; reader?: number }, { T }) =>
+      `${T(1)} ${wrote(facts)} and was aborted, but ${T(2)} appended ${label(facts.next)} behind it` +
+      (facts.reader === undefined ? "" : `, as ${T(facts.reader)} read`)
   },
   "torn-transaction": {
     headline: "A list has a part of a transaction.",
@@ -317,6 +356,7 @@ export const transactions = {
   },
   "duplicate-write": {
     headline: "The checker cannot decide.",
+    isUntested: true,
     meaning: "Two transactions wrote the same value to a key. The verdict is unknown.",
     sentence: (facts: Version, { T }) =>
       `${T(1)} and ${T(2)} both claim to have ${facts.over === "lists" ? wrote(facts) : `written ${state(facts)}`}, ` +
@@ -325,6 +365,7 @@ export const transactions = {
   "undecided-writes": {
     name: "undecided",
     headline: "The checker cannot decide.",
+    isUntested: true,
     meaning: "The writes have too many possible orders to try them all.",
     sentence: ({ model }: { model: string }) =>
       `There are too many possible orders of the writes to find out whether one of them satisfies ${model}. ` +

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
-import { findCycle, type Shape } from "../../../checkers/elle/Cycles.ts"
+import type { Shape } from "../../../checkers/elle/CycleProof.ts"
+import { findCycle } from "../../../checkers/elle/Cycles.ts"
 import { Relation } from "../../../checkers/elle/DependencyGraph.ts"
 import * as Digraph from "../../../checkers/elle/Digraph.ts"
 import { realtimeOrder, transactionHistory } from "../../../checkers/elle/Transaction.ts"
