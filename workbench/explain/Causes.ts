@@ -1,4 +1,5 @@
 /** Finds an anomaly's cause in the records of the network and the stores. For most anomalies, no cause is proved. */
+import { isUntested } from "../checkers/findings/Finding.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { minOf } from "../data/Extremes.ts"
 import type { Call } from "../record/History.ts"
@@ -12,13 +13,14 @@ import * as Stores from "./Stores.ts"
 import * as Traffic from "./Traffic.ts"
 
 /**
- * Chooses the anomaly with the fewest operations. In a tie, an anomaly without a stale read is preferred, because a
- * stale read would hide another cause.
+ * Chooses the anomaly with the fewest operations, if possible among those that show a bug. In a tie, an anomaly without
+ * a stale read is preferred, because a stale read would hide another cause.
  */
-export const clearest = (run: Run, alike: ReadonlyArray<Anomaly>): Anomaly => {
+export const clearest = (run: Run, all: ReadonlyArray<Anomaly>): Anomaly => {
+  const alike = all.every(isUntested) ? all : all.filter((anomaly) => !isUntested(anomaly))
   const fewest = minOf(alike.map(({ operations }) => operations.length))
   const smallest = alike.filter(({ operations }) => operations.length === fewest).slice(0, 5)
-  const isFresh = (anomaly: Anomaly) => Stores.staleReadIn(run, Proof.make(run, anomaly, true)) === undefined
+  const isFresh = (anomaly: Anomaly) => Stores.staleReadsIn(run, Proof.make(run, anomaly, true)).length === 0
   return (smallest.length > 1 ? smallest.find(isFresh) : undefined) ?? smallest[0]!
 }
 
@@ -28,10 +30,13 @@ export const isKept = ({ cause }: Anomaly, alike: ReadonlyArray<Anomaly>, settin
     return true
   }
   const run = index(setting)
-  return Stores.reasonFor(run, Proof.make(run, clearest(run, alike), true))?.cause.kind === cause.kind
+  const anomaly = clearest(run, alike)
+  const reason = Stores.reasonFor(run, anomaly, Proof.make(run, anomaly, true))
+  return reason?.cause.kind === cause.kind && reason.isObserved !== true
 }
 
-export const find = (run: Run, { finding }: Anomaly, proof: Proof.Proof): Reason | undefined => {
+export const find = (run: Run, anomaly: Anomaly, proof: Proof.Proof): Reason | undefined => {
+  const { finding } = anomaly
   switch (finding?.kind) {
     case "endless-messages":
       return Traffic.repetition(run)
@@ -53,7 +58,7 @@ export const find = (run: Run, { finding }: Anomaly, proof: Proof.Proof): Reason
   // A node that has stopped answering may never have passed a write on.
   const [silent] = proof.changing.flatMap((write) => silence(run, run.nodeOf(write)) ?? [])
   // The stores may have nothing to do with the anomaly of a custom workload, whose meaning is unknown.
-  return silent ?? (finding && Stores.reasonFor(run, proof))
+  return silent ?? (finding && Stores.reasonFor(run, anomaly, proof))
 }
 
 /** Finds the reply to an operation, if that reply was sent after the client had timed out. */

@@ -90,23 +90,32 @@ const delaysOf = ({ interventions = [], trace }: Run): ReadonlyMap<Traced, numbe
 
 type Timed = readonly [time: number, fault: Fault]
 
-/** The changes of the cut links. The history records a change as a healing and a new cut, which become one event. */
+/**
+ * The changes of the cut links. The history records a change as a healing and a new cut, which become one event. If the
+ * same links are cut afterwards, nothing has changed, and the periods belong to the previous event.
+ */
 const ofLinks = ({ nodes, periods }: Run): ReadonlyArray<Timed> => {
   const cuts = periods.filter(({ effect, from, to }) => effect === "isolated" && from !== to)
   const times = new Set(cuts.flatMap(({ from, to }) => (to === undefined ? [from] : [from, to])))
-  return Array.from(times, (time): Timed => {
+  const changes: Array<Timed> = []
+  for (const time of [...times].toSorted((left, right) => left - right)) {
     const changed = cuts.filter(({ from, to }) => from === time || to === time)
     const now = cuts.filter(({ from, to = Infinity }) => from <= time && time < to)
-    const said = now.map((period) => present(inWords(period, new Set(nodes)).description)).join("; ")
+    const said = [...new Set(now.map((period) => present(inWords(period, new Set(nodes)).description)))].join("; ")
     const isNew = changed.every(({ from }) => from === time)
     const text = now.length === 0 ? "the network heals" : isNew ? said : `the cuts change: now ${said}`
-    const struck = [...new Set(changed.flatMap((period) => period.nodes))]
-    return [
-      time,
-      { kind: now.length === 0 ? "heal" : "cut", nodes: struck, links: now.flatMap(linksOf), text, periods: changed }
-    ]
-  })
+    const [links, struck] = [now.flatMap(linksOf), [...new Set(changed.flatMap((period) => period.nodes))]]
+    const [since, last] = changes.at(-1) ?? []
+    if (last !== undefined && namesOf(last.links) === namesOf(links)) {
+      changes.splice(-1, 1, [since!, { ...last, periods: [...last.periods, ...changed] }])
+    } else {
+      changes.push([time, { kind: now.length === 0 ? "heal" : "cut", nodes: struck, links, text, periods: changed }])
+    }
+  }
+  return changes
 }
+
+const namesOf = (links: Fault["links"]): string => [...new Set(links.map(String))].toSorted().join(" ")
 
 /** The beginning and the end of a fault other than a cut. The loss of one message is shown with that message. */
 const ofNodes = (period: Period): ReadonlyArray<Timed> => {

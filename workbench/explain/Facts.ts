@@ -3,7 +3,9 @@ import { list } from "../data/list.ts"
 import { isClient } from "../record/isClient.ts"
 import { isBetweenServers, type Traced } from "../record/Trace.ts"
 import type { Run } from "./IndexedRun.ts"
+import type { Proof } from "./Proof.ts"
 import { eventsIn, ownEvents, type Row, type Subject } from "./Rows.ts"
+import { relayOf } from "./Stores.ts"
 import type { Trail } from "./Trails.ts"
 
 /** A sentence, and the index of the row that it points to. Most kinds are conditions of hints, see `Condition`. */
@@ -18,9 +20,13 @@ type OfWrite = "lost" | "unsent" | "skipped" | "unaware" | "forgotten" | "arrive
 export const find = (run: Run, { proof, repeated, trails }: Subject, rows: ReadonlyArray<Row>): ReadonlyArray<Fact> => {
   const indexes = new Map<Traced | undefined, number>()
   rows.forEach((row, at) => eventsIn(row).forEach(({ traced }) => indexes.has(traced) || indexes.set(traced, at)))
-  const context = { run, rows, rowOf: (traced: Traced) => indexes.get(traced) }
+  const context = { run, proof, rows, rowOf: (traced: Traced) => indexes.get(traced) }
   const telling = trails.filter(
-    ({ answer, remembering, value }) => proof.isSmall || value !== undefined || !remembering.has(answer.message.src)
+    (trail) =>
+      proof.isSmall ||
+      trail.value !== undefined ||
+      !trail.remembering.has(trail.answer.message.src) ||
+      relayed(context, trail) !== undefined
   )
   // Writes with the same fate share a sentence.
   const alike = Map.groupBy(telling, (trail) => knowledge(context, trail, "…")?.text)
@@ -48,6 +54,7 @@ export const find = (run: Run, { proof, repeated, trails }: Subject, rows: Reado
 
 interface Context {
   readonly run: Run
+  readonly proof: Proof
   readonly rows: ReadonlyArray<Row>
   readonly rowOf: (traced: Traced) => number | undefined
 }
@@ -58,7 +65,26 @@ const knowledge = (context: Context, trail: Trail, what: string): Fact | undefin
   if (!trail.informed.has(node)) {
     return unreached(context, trail, what)
   }
-  return trail.remembering.has(node) ? reached(context, trail, what) : forgotten(context, trail, what)
+  return trail.remembering.has(node)
+    ? (relayed(context, trail) ?? reached(context, trail, what))
+    : forgotten(context, trail, what)
+}
+
+/** The fact for a transaction that missed a write, although its node had read from a store what the writer stored. */
+const relayed = ({ proof, rowOf, run }: Context, { answer, request }: Trail): Fact | undefined => {
+  const [reader, writer] = [run.trace.requestOf(answer)!, request].map((each) => proof.transactions.get(each))
+  const isMissed = proof.misses.some(({ from, to }) => from === reader && to === writer)
+  const relay = isMissed ? relayOf(run, request, answer) : undefined
+  if (relay === undefined) {
+    return undefined
+  }
+  const [{ dest: store, src }, rows] = [relay[0].message, relay.map(rowOf)]
+  const text = `${answer.message.src} received what ${src} had written to ${store} during T${writer} (${steps(rows)})`
+  return {
+    kind: "reached",
+    text: `${text}, and still answered T${reader} without the write of T${writer}.`,
+    row: rows[1]
+  }
 }
 
 /** The fact for a write from which a chain of messages led to the answering node. */

@@ -61,10 +61,11 @@ export interface Run extends Setting {
   readonly isSetup: (traced: Traced) => boolean
 }
 
-/** A cause with the messages that show it, the decisive message last. */
+/** A cause with the messages that show it, the decisive message last. If it `isObserved`, it may be harmless. */
 export interface Reason {
   readonly cause: Proved
   readonly messages: ReadonlyArray<Traced>
+  readonly isObserved?: true
 }
 
 export const index = (setting: Setting): Run => {

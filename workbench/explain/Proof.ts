@@ -30,6 +30,8 @@ export interface Proof {
   readonly writes: ReadonlyArray<Traced>
   /** For each request of a transaction, the transaction's number in the text: 1 for T1. */
   readonly transactions: ReadonlyMap<Traced, number>
+  /** Pairs of transactions' numbers, of which the first read a key without the second's write. */
+  readonly misses: ReadonlyArray<{ readonly from: number; readonly to: number }>
   /** The requests of an operation that got a malformed reply or no reply, which may be why a value is missing. */
   readonly unusable: ReadonlyArray<Traced>
   /** False for an example from a valid run, in which no reply is wrong. */
@@ -95,6 +97,7 @@ export const make = (run: Run, anomaly: Anomaly, isProblem: boolean, named: Name
         return call === undefined ? [] : requestsOf(call).map((request) => [request, at + 1] as const)
       })
     ),
+    misses: missesIn(anomaly),
     unusable,
     isProblem,
     isSmall
@@ -112,6 +115,11 @@ const maxNamed = 10
 export const isConjectured = (finding: Anomaly["finding"], { completion }: Call): boolean =>
   (finding?.kind === "impossible-read" || finding?.kind === "final-read-unacceptable") &&
   (finding.failed?.some(({ entry }) => entry === completion?.index) ?? false)
+
+const missesIn = ({ finding }: Anomaly): Proof["misses"] =>
+  finding !== undefined && "steps" in finding
+    ? finding.steps.filter((step) => "relation" in step && step.relation === "rw")
+    : []
 
 const typeOf = ({ message }: Traced): string => message.body.type
 

@@ -1,36 +1,49 @@
 /** Finds lost updates and stale reads in the log of the key-value stores, whose messages have a known form. */
 import { Function } from "effect"
+import type { Anomaly } from "../checkers/Verdict.ts"
 import { canonical, label, same } from "../data/JsonValue.ts"
 import { maxOf, minOf } from "../data/Extremes.ts"
 import { firstWhere } from "../data/Sorted.ts"
 import type { Call } from "../record/History.ts"
+import { isClient } from "../record/isClient.ts"
 import { arrival, reaction } from "../record/Replies.ts"
 import type { Traced } from "../record/Trace.ts"
 import * as Accesses from "../world/stores/Accesses.ts"
 import type { Change } from "./Explanation.ts"
 import { endOf, type Reason, type Run } from "./IndexedRun.ts"
 import { isWrite, type Proof } from "./Proof.ts"
+import * as Relevance from "./Relevance.ts"
 import { changeOf, entryOf, shortText } from "./Values.ts"
 
 /**
  * Finds the cause of an anomaly in the stores. The first choice is a stale value that a node read during a wrong
  * operation, or kept reading before it. The second is a write that overwrote a write of the proof without having read
- * it. The proof of a counter names no write, so there any such overwrite counts, preferably of a client's write.
+ * it. The proof of a counter names no write, so there any overwrite is considered, preferably of a client's write.
+ *
+ * Either is a cause only if the anomaly is about the missed values, see `Relevance`. Otherwise it `isObserved`.
  */
-export const reasonFor = (run: Run, proof: Proof): Reason | undefined => {
-  const { calls, changing } = proof
-  const stale = staleReadIn(run, proof) ?? proof.blamed.flatMap((call) => stuckReadsBefore(run, call))[0]
+export const reasonFor = (run: Run, anomaly: Anomaly, proof: Proof): Reason | undefined => {
+  const { blamed, calls, changing } = proof
+  const during = staleReadsIn(run, proof)
+  const reads = during.length > 0 ? during : blamed.flatMap((call) => stuckReadsBefore(run, call))
+  const missed = reads.map(({ last, value }) => ({ had: value, missed: last!.value }))
+  const stale = reads[Relevance.staleRead(anomaly, proof, missed)]
   if (stale !== undefined) {
     return staleRead(stale)
   }
   const begin = calls.every(run.isFinal) ? -Infinity : minOf(calls.map(({ invocation }) => invocation.time))
   const end = maxOf(calls.map(endOf))
-  const undone = overwritesOf(run).filter(({ newer }) => begin <= newer.answer.sent && newer.answer.sent <= end)
-  const related = changing.length === 0 ? undone : undone.filter(({ newer }) => isDuring(run, calls, newer.last!.asked))
-  const changed = related.filter(({ newer }) => !same(newer.value, newer.last!.value))
+  const related = accessesOf(run)
+    .filter(({ answer, isRead, last }) => !isRead && last !== undefined && begin <= answer.sent && answer.sent <= end)
+    .filter(({ last }) => changing.length === 0 || isDuring(run, calls, last!.asked))
+    .flatMap((write) => overwritesOf(run)(write) ?? [])
+  const isRelevant = Relevance.overwrite(run, anomaly, proof)
+  const relevant = related.filter(({ basis, newer }) => isRelevant(basis?.value, newer.last!.value, newer.value))
+  const changed = relevant.filter(({ newer }) => !same(newer.value, newer.last!.value))
   const writes = run.calls.filter((call) => isWrite(run, call))
-  const overwrite = changed.find(({ newer }) => isDuring(run, writes, newer.last!.asked)) ?? changed[0] ?? related[0]
-  return overwrite?.reason
+  const overwrite = changed.find(({ newer }) => isDuring(run, writes, newer.last!.asked)) ?? changed[0] ?? relevant[0]
+  const observed = reads[0] === undefined ? related[0]?.reason : staleRead(reads[0])
+  return overwrite?.reason ?? (observed && { ...observed, isObserved: true })
 }
 
 /**
@@ -47,11 +60,38 @@ const stuckReadsBefore = (run: Run, call: Call): ReadonlyArray<Access> => {
   })
 }
 
-/** Says that the nodes used a `seq-kv` that is staler than Maelstrom's, if they did. */
-export const stalenessNote = ({ kv, trace }: Run): string | undefined =>
-  kv === "stale" && trace.messages.some(({ message }) => message.src === "seq-kv")
+/** Says that `seq-kv` was staler than Maelstrom's, if a node may have answered a client after a stale read of it. */
+export const stalenessNote = (run: Run): string | undefined => {
+  const answers = Map.groupBy(
+    run.kv === "stale" ? run.trace.messages.filter(({ message }) => isClient(message.dest)) : [],
+    ({ message }) => message.src
+  )
+  const mayBeUsed = (read: Access) => {
+    const own = answers.get(read.asked.message.src) ?? []
+    const answer = own[firstWhere(own, ({ position }) => position > answeredAt(read))]
+    return answer !== undefined && read.place.store === "seq-kv" && !isRepeated(read, answer.position) && isStale(read)
+  }
+  return answers.size > 0 && accessesOf(run).some(mayBeUsed)
     ? "In this run, seq-kv was as stale as sequential consistency allows (--kv stale); Maelstrom's own store is usually fresher."
     : undefined
+}
+
+/** The last read before an answer that returned what another node had written to a store while it handled `request`. */
+export const relayOf = (run: Run, request: Traced, answer: Traced): readonly [Traced, Traced] | undefined => {
+  const end = run.trace.replyTo(request)?.position ?? Infinity
+  const isOfRequest = ({ message, position }: Traced) =>
+    message.src === request.message.dest && request.receivedAt! < position && position < end
+  const read = accessesOf(run).findLast(
+    (each) =>
+      each.isRead &&
+      each.asked.message.src === answer.message.src &&
+      answeredAt(each) < answer.position &&
+      each.last !== undefined &&
+      isOfRequest(each.last.asked) &&
+      same(each.value, each.last.value)
+  )
+  return read && [read.last!.asked, read.answer]
+}
 
 /** The reads of a wrong operation that reached a store before a write of the proof to that key, with those writes. */
 export const missedWrites = (run: Run, { blamed, changing }: Proof): ReadonlyArray<Traced> => {
@@ -68,13 +108,31 @@ export const missedWrites = (run: Run, { blamed, changing }: Proof): ReadonlyArr
 
 /** The requests that lowered a number in a store, each with the request that wrote the higher number. */
 export const lowerings = (run: Run): ReadonlyArray<readonly [lower: Traced, higher: Traced]> =>
-  accessesOf(run).flatMap(({ asked, isRead, last, value }) =>
-    !isRead && Number.isInteger(value) && Number(value) < Number(last?.value) ? [[asked, last!.asked] as const] : []
-  )
+  accessesOf(run)
+    .filter(({ isRead }) => !isRead)
+    .flatMap(({ asked, last, value }) =>
+      Number.isInteger(value) && Number(value) < Number(last?.value) ? [[asked, last!.asked] as const] : []
+    )
 
-/** The first read during a wrong operation to which a store answered with a stale value. */
-export const staleReadIn = (run: Run, { blamed }: Proof): Access | undefined =>
-  accessesOf(run).find((access) => isDuring(run, blamed, access.asked) && isStale(access))
+/** The stale values that a node read during a wrong operation, and did not ask for again before it answered. */
+export const staleReadsIn = (run: Run, { blamed }: Proof): ReadonlyArray<Access> => {
+  const ends = blamed.map((call) => {
+    const request = run.requestsOf(call).at(-1)
+    return { call, end: (request && run.trace.replyTo(request)?.position) ?? Infinity }
+  })
+  const mayBeUsed = (read: Access) =>
+    ends.some(({ call, end }) => isDuring(run, [call], read.asked) && answeredAt(read) < end && !isRepeated(read, end))
+  return accessesOf(run).filter((access) => access.isRead && mayBeUsed(access) && isStale(access))
+}
+
+/**
+ * Whether a node read a key again, or changed it by a cas that proves its knowledge, at once or before position `end`.
+ * A repetition at once also counts after `end`, because the read may belong to another request of the same node.
+ */
+const isRepeated = ({ answer, next }: Access, end: number): boolean =>
+  next !== undefined &&
+  next.type !== "write" &&
+  (answeredAt(next) < end || (next.asked.position > answer.receivedAt! && next.asked.sent - arrival(answer) < reaction))
 
 const isDuring = ({ nodeOf }: Run, calls: ReadonlyArray<Call>, { message, sent }: Traced): boolean =>
   calls.some((call) => call.invocation.time <= sent && sent <= endOf(call) && nodeOf(call) === message.src)
@@ -105,28 +163,49 @@ export const isIdleWrite = (run: Run, request: Traced): boolean => {
   )
 }
 
-/** A read or a successful write. `value` is undefined if the key did not exist. `last` is the previous write. */
+/**
+ * A read or a successful write. `value` is undefined if the key did not exist. `last` is the previous write, and `next`
+ * the same node's next access to the key.
+ */
 interface Access {
   readonly asked: Traced
   readonly answer: Traced
+  readonly type: string
   readonly isRead: boolean
   readonly place: { readonly store: string; readonly key: string }
   readonly value: unknown
   readonly last: Access | undefined
+  next?: Access
 }
 
 const accessesOf = Function.memoize((run: Run): ReadonlyArray<Access> => {
   const { byId } = run.trace
   const all: Array<Access> = []
+  const latest = new Map<string, Access>()
   // The journal may have been truncated. Without a simulated store, no access was recorded.
   for (const { last = -1, reply, request } of run.accesses?.length
     ? run.accesses.filter(({ reply }) => byId(reply))
     : replay(run)) {
     const [asked, answer] = [byId(request)!, byId(reply)!]
-    const { key, to, type, value } = asked.message.body
-    const place = { store: asked.message.dest, key: canonical(key) }
-    const content = type === "read" ? answer.message.body["value"] : type === "cas" ? to : value
-    all.push({ asked, answer, isRead: type === "read", place, value: content, last: all[last] })
+    const { key, type } = asked.message.body
+    const access: Access = {
+      asked,
+      answer,
+      type,
+      isRead: type === "read",
+      place: { store: asked.message.dest, key: canonical(key) },
+      last: all[last],
+      // A value may be a whole database, so it is parsed only on demand.
+      get value() {
+        return type === "read" ? answer.message.body["value"] : asked.message.body[type === "cas" ? "to" : "value"]
+      }
+    }
+    const previous = latest.get(userOf(access))
+    if (previous !== undefined) {
+      previous.next = access
+    }
+    latest.set(userOf(access), access)
+    all.push(access)
   }
   return all
 })
@@ -154,13 +233,15 @@ const byMessage = Function.memoize(
 )
 
 /** Whether a read missed the latest write. Only a read that returned a value or error 20 (no such key) counts. */
-const isStale = ({ answer, isRead, last, value }: Access): boolean =>
-  isRead &&
-  last !== undefined &&
-  !same(last.value, value) &&
-  (value !== undefined || answer.message.body["code"] === 20)
+const isStale = Function.memoize((access: Access): boolean => {
+  if (!access.isRead || access.last === undefined) {
+    return false
+  }
+  const { code, value } = access.answer.message.body
+  return !same(access.last.value, value) && (value !== undefined || code === 20)
+})
 
-/** The writes that replaced a value which their node had not read. Only keys that some node reads are considered. */
+/** Returns a function that finds whether a write replaced a value that its node had not read. */
 const overwritesOf = Function.memoize((run: Run) => {
   const all = accessesOf(run)
   const byUser = Map.groupBy(
@@ -172,15 +253,17 @@ const overwritesOf = Function.memoize((run: Run) => {
     const own = byUser.get(userOf(write))!
     return own[firstWhere(own, (access) => answeredAt(access) > write.asked.position) - 1]
   }
+  // A key that no node reads cannot lose anything.
   const readKeys = new Set(all.flatMap(({ isRead, place }) => (isRead ? place.key : [])))
-  return all.flatMap((newer) => {
-    const { asked, last, place, value } = newer
-    const replaces = asked.message.body.type === "write" && last !== undefined && readKeys.has(place.key)
+  return (newer: Access) => {
+    const { asked, last, place, type } = newer
+    const replaces = type === "write" && last !== undefined && readKeys.has(place.key)
     const reason = replaces && last.asked !== asked ? undo(last, newer, basisOf) : undefined
     // Writing the value that the key already has loses nothing, unless both writes are read-modify-write updates.
     const areUpdates = () => [newer, last!].every((write) => isUpdate(write, basisOf(write)))
-    return reason !== undefined && (!same(last!.value, value) || areUpdates()) ? { newer, reason } : []
-  })
+    const isLoss = reason !== undefined && (!same(last!.value, newer.value) || areUpdates())
+    return isLoss ? { newer, basis: basisOf(newer), reason } : undefined
+  }
 })
 
 const userOf = ({ asked, place }: Access) => `${asked.message.src} ${place.store} ${place.key}`

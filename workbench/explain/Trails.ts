@@ -1,4 +1,5 @@
 /** Follows each write of a proof through the messages between servers, up to the answer that should show it. */
+import { Array } from "effect"
 import { canonical, label } from "../data/JsonValue.ts"
 import type { Call } from "../record/History.ts"
 import { isBetweenServers, type Traced } from "../record/Trace.ts"
@@ -47,7 +48,7 @@ const ofValue = (run: Run, { answer, request }: Trail, written: Written): Trail 
   const later = run.trace.messages.filter((each) => isBetweenServers(each) && each.position > request.receivedAt!)
   const holding = new Set(later.filter((each) => each.position < answer.position && valuesIn(each).has(written)))
   const followed = reach(run, request, answer.position, { holding })
-  const isPlain = holding.size > 0 || later.some((each) => valuesIn(each).size > 0)
+  const isPlain = holding.size > 0 || sampleOf(run, later).some((each) => valuesIn(each).size > 0)
   const direct = onLink(run, writer, reader).filter(({ position }) => position < answer.position)
   const skipping = direct.some((each) => holding.has(each))
     ? undefined
@@ -55,3 +56,11 @@ const ofValue = (run: Run, { answer, request }: Trail, written: Written): Trail 
   const value = `the value ${canonical(written.value)}${written.key === undefined ? "" : ` of key ${label(written.key)}`}`
   return isPlain && followed.carriers.size === holding.size ? { ...followed, answer, value, skipping } : undefined
 }
+
+/** The first of some messages, up to `sampledSize` characters. Nodes that send values unencoded do so within these. */
+const sampleOf = ({ journal }: Run, messages: ReadonlyArray<Traced>): ReadonlyArray<Traced> => {
+  let size = 0
+  return Array.takeWhile(messages, ({ position }) => (size += journal[position]!.size) <= sampledSize)
+}
+
+const sampledSize = 1_000_000

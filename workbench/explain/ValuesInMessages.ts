@@ -1,9 +1,9 @@
 /** Finds the values of clients in the messages of nodes, whose format is unknown. */
-import { Predicate } from "effect"
+import { Function, Predicate } from "effect"
 import type { Body } from "../../src/protocol/Message.ts"
 import { isExactNumber } from "../data/ExactNumber.ts"
 import { untyped } from "../data/JsonValue.ts"
-import { getOrInsert } from "../data/MultiMap.ts"
+import { append, getOrInsert } from "../data/MultiMap.ts"
 import { isClient } from "../record/isClient.ts"
 import type { Trace, Traced } from "../record/Trace.ts"
 import type { Written } from "../workloads/Workload.ts"
@@ -89,7 +89,7 @@ const shapeOf = (body: Body, path: ReadonlyArray<Step>): string | undefined => {
  * Finds the fields whose numbers are not clients' values, such as the number of a round or the length of a list. They
  * are recognised by numbers that a node sent without having received them.
  */
-const fieldsWithoutValues = (messages: ReadonlyArray<Traced>): ReadonlySet<string> => {
+const fieldsWithoutValues = Function.memoize((messages: ReadonlyArray<Traced>): ReadonlySet<string> => {
   const invented = new Map<string, Set<number>>()
   const since = new Map<string, Map<number, number>>()
   for (const { message, received = Infinity, sent } of messages.filter((each) => !isClient(each.message.dest))) {
@@ -118,7 +118,7 @@ const fieldsWithoutValues = (messages: ReadonlyArray<Traced>): ReadonlySet<strin
     })
   }
   return new Set([...invented].flatMap(([field, { size }]) => (size > fewInvented ? [field] : [])))
-}
+})
 
 /** If nodes sent more numbers than this in a field without having received them, the field does not hold values. */
 const fewInvented = 2
@@ -173,26 +173,43 @@ const isInOtherLog = (path: ReadonlyArray<Step>, key: string): boolean => {
  */
 const isNear = (path: ReadonlyArray<Step>, key: string, about: unknown): boolean => {
   const { name: field, within: parent } = path.at(-1)!
-  const fields = Array.isArray(parent) ? [] : Object.keys(parent)
-  if (isKeyField(String(field)) || (fields.some(isValueField) && !isValueField(String(field)))) {
+  if (isKeyField(String(field)) || (outlineOf(parent).hasValueField && !isValueField(String(field)))) {
     return false
   }
-  const named = path.findLast(({ within }) => !Array.isArray(within) && Object.keys(within).some(isKeyField))
+  const named = path.map(({ within }) => outlineOf(within).keys).findLast(({ length }) => length > 0)
   if (named !== undefined) {
-    return Object.entries(named.within).some(([name, other]) => isKeyField(name) && untyped(other) === key)
+    return named.includes(key)
   }
   if (about !== undefined) {
     return untyped(about) === key
   }
-  const isKey = (other: unknown) => !Predicate.isObjectOrArray(other) && untyped(other) === key
-  return path.some(({ name, within }, depth) =>
-    Array.isArray(within)
-      ? (Array.isArray(path[depth - 1]?.within) || !within.every(Predicate.isNumber)) &&
-        within.slice(0, Number(name)).some(isKey)
-      : name === key ||
-        Object.entries(within).some(([other, beside]) => other !== name && !/^\d+$/.test(other) && isKey(beside))
-  )
+  return path.some(({ name, within }, depth) => {
+    const { isOfNumbers, places } = outlineOf(within)
+    const [first, second] = places.get(key) ?? []
+    return Array.isArray(within)
+      ? (Array.isArray(path[depth - 1]?.within) || !isOfNumbers) && Number(first) < Number(name)
+      : name === key || (first === name ? second : first) !== undefined
+  })
 }
+
+/**
+ * What {@link isNear} needs of a list or an object. It may be a whole database, so it is read once for all its values.
+ *
+ * - `keys`: the values of its fields for keys.
+ * - `places`: for each primitive value, its indexes or the names of its fields, except for fields named by a number.
+ */
+const outlineOf = Function.memoize((within: object) => {
+  const isList = Array.isArray(within)
+  const fields = Object.entries(within).filter(([name]) => isList || !/^\d+$/.test(name))
+  const places = new Map<string, Array<string>>()
+  fields.forEach(([name, value]) => Predicate.isObjectOrArray(value) || append(places, untyped(value), name))
+  return {
+    places,
+    keys: isList ? [] : fields.flatMap(([name, value]) => (isKeyField(name) ? untyped(value) : [])),
+    hasValueField: !isList && fields.some(([name]) => isValueField(name)),
+    isOfNumbers: isList && within.every(Predicate.isNumber)
+  }
+})
 
 const isKeyField = (name: string): boolean => /^(key|k)$/i.test(name)
 

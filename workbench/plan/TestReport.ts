@@ -4,6 +4,7 @@
  */
 import { Predicate, Runtime, Schema, SchemaGetter } from "effect"
 import type { StoredFormat } from "../../src/services/storage/StoredFormat.ts"
+import * as Finding from "../checkers/findings/Finding.ts"
 import { versioned } from "../data/versioned.ts"
 import { Evidence } from "../explain/Evidence.ts"
 import { fromText } from "../data/ExactNumber.ts"
@@ -85,6 +86,8 @@ const schemaOf = <Name extends string>(workload: Name, results: JepsenKeys.Resul
     smallest: Schema.optionalKey(SmallestRun),
     /** Faults and interventions that had no effect; absent for a saved history and for Maelstrom's runs. */
     idleFaults: Schema.optionalKey(Schema.Array(Schema.String)),
+    /** Sentences about the run that do not change its verdict; absent if there are none. */
+    remarks: Schema.optionalKey(Schema.Array(Schema.String)),
     /** States that nodes reached, for a guided search, see `search/Guide`; absent in other runs. */
     reached: Schema.optionalKey(Schema.Array(Schema.Int)),
     /** How long nodes were left alone before the final operations, in milliseconds; absent without final operations. */
@@ -118,14 +121,14 @@ interface Subject<Name extends string> extends Pick<TestReport, "challenge" | "s
 }
 
 /** The judge's result and its evidence, see `judgeWithEvidence`. */
-interface Judgement extends Pick<TestReport, "anomalies" | "traffic" | "warnings"> {
+interface Judgement extends Pick<TestReport, "anomalies" | "remarks" | "traffic" | "warnings"> {
   readonly result: Pick<TestReport, "limits" | "results" | "valid">
 }
 
 /** The report of a judged run, by this build. `wallMillis` is how long the run took. */
 export const make = <Name extends string>(
   { challenge, seed, strategy, strict, workload }: Subject<Name>,
-  { anomalies, result: { limits, results, valid }, traffic, warnings }: Judgement,
+  { anomalies, remarks = [], result: { limits, results, valid }, traffic, warnings }: Judgement,
   wallMillis = 0
 ): ReportOf<Name> => ({
   challenge,
@@ -140,6 +143,7 @@ export const make = <Name extends string>(
   warnings,
   anomalies,
   ...(traffic !== undefined && { traffic }),
+  ...(remarks.length > 0 && { remarks }),
   ...build
 })
 
@@ -154,7 +158,7 @@ export const seedFrom = (text: string): number | null =>
   Number.isSafeInteger(Number(text)) && String(Number(text)) === text ? Number(text) : null
 
 /** The format of `results.json`, and of the files beside it. */
-export const format: StoredFormat = { name: "run", version: 5, since: "0.6.0" }
+export const format: StoredFormat = { name: "run", version: 6, since: "0.7.0" }
 
 /**
  * Reports without a format may have other names for warnings and anomalies, and lack build, nodes and options.
@@ -225,7 +229,7 @@ export const problemsOf = <A>(found: {
 export const mainProblem = ({ anomalies, results, strict, valid, warnings }: TestReport): Evidence | undefined => {
   // A run that tested nothing would only shrink to a run that tests even less.
   const problems = problemsOf({ strict, warnings, anomalies: results.validity === "unknown" ? [] : anomalies })
-  return valid ? undefined : (problems.find(({ name }) => !untested.has(name)) ?? problems[0])
+  return valid ? undefined : Finding.byWeight(problems)[0]
 }
 
 export type VerdictWord = "valid" | "over limit" | "unknown" | "invalid"

@@ -3,13 +3,14 @@ import { Context, Effect, Layer } from "effect"
 import { withAborts } from "../../src/challenges/shared/AbortRate.ts"
 import { Durability } from "../../src/services/storage/Storage.ts"
 import { idleFaults } from "../record/FaultsInForce.ts"
-import { unmet } from "../world/faults/ChosenMessages.ts"
+import { unmet, whyUnmet } from "../world/faults/ChosenMessages.ts"
 import { printAll } from "../world/faults/Intervention.ts"
 import * as Watch from "../world/guests/Watch.ts"
 import type { NodeFailed } from "../world/hosts/NodeHost.ts"
 import * as SimulatedTest from "../run/SimulatedTest.ts"
 import type { TestRecord } from "../run/TestProgram.ts"
-import { judgeWithEvidence } from "../run/judgeWithEvidence.ts"
+import { withEvidence } from "../run/judgeWithEvidence.ts"
+import { judge, type TestResult } from "../run/TestResult.ts"
 import { workloads } from "../workloads/Workloads.ts"
 import { type CannotRun, cannotRun } from "./CannotRun.ts"
 import * as ChallengeLookup from "./ChallengeLookup.ts"
@@ -60,16 +61,25 @@ export const Programs = Context.Reference<
   <E>(plan: TestPlan, setting: SimulatedTest.Controls<E>) => Effect.Effect<TestRecord, CannotRun | NodeFailed | E>
 >("glomers/plan/execute/Programs", { defaultValue: () => () => cannotRun("no programs can be started here") })
 
-/** Judges the record of a plan, and selects the evidence. `wallMillis` is how long the run took. */
-export const reportOf = (plan: TestPlan, record: TestRecord, wallMillis = 0): TestReport.TestReport => {
-  const { limits, nodes, options, strict, workload } = plan
-  const judgement = judgeWithEvidence(workloads[workload], options, record, { limits: limits ?? undefined, strict })
+/** Judges the record of a plan, without selecting evidence. */
+export const resultOf = ({ limits, options, strict, workload }: TestPlan, record: TestRecord): TestResult =>
+  judge(workload, options, record, { limits: limits ?? undefined, strict })
+
+/** Judges the record of a plan and selects the evidence, unless the caller has done so and passes its `judgement`. */
+export const reportOf = (
+  plan: TestPlan,
+  record: TestRecord,
+  judgement = withEvidence(workloads[plan.workload], plan.options, record, resultOf(plan, record))
+): TestReport.TestReport => {
+  const { nodes, options } = plan
+  const idle = unmet(options.interventions ?? [], record.journal)
+  // A search names messages by their number, and may leave many of them unmet.
+  const named = idle.filter(({ type }) => type !== undefined)
+  const remarks = [...judgement.remarks, ...named.map((each) => whyUnmet(each, record.journal))]
+  const subject = { ...plan, strategy: strategyOf(nodes), seed: seedOf(plan) }
   return {
-    ...TestReport.make({ ...plan, strategy: strategyOf(nodes), seed: seedOf(plan) }, judgement, wallMillis),
-    idleFaults: [
-      ...idleFaults(record.history),
-      ...unmet(options.interventions ?? [], record.journal).map((each) => printAll([each]))
-    ],
+    ...TestReport.make(subject, { ...judgement, remarks }),
+    idleFaults: [...idleFaults(record.history), ...idle.map((each) => printAll([each]))],
     ...(record.recoveryMillis !== undefined && { recoveryMillis: record.recoveryMillis }),
     nodes,
     options

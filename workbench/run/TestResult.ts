@@ -2,8 +2,10 @@
 import { Duration } from "effect"
 import { callsWhere } from "../checkers/callsWhere.ts"
 import { composite, type CompositeResults, type Net, refusals, unknownOutcomes } from "../checkers/Composite.ts"
+import * as Silences from "../checkers/Silences.ts"
 import type { Anomaly, CheckerResults } from "../checkers/Verdict.ts"
 import { unmatchedReplies } from "../world/clients/Replies.ts"
+import { isOfMessage } from "../world/faults/Intervention.ts"
 import { found } from "../checkers/findings/Finding.ts"
 import { entries, nodeName, type Call, type ClientBinding } from "../record/History.ts"
 import { statistics } from "../record/Statistics.ts"
@@ -70,13 +72,17 @@ export const judgeBy = <Results extends CheckerResults>(
     ...(validity === false ? [] : LateRefusals.anomalies(workload, record, options))
   ]
   const isExplained = anomalies.length > 0 || specific.length > 0
-  const punctual = isNetworkKnown && isPunctual(options)
-  const ofOperations = isExplained
+  const isRecorded = isNetworkKnown && areDelaysRecorded(options)
+  const punctual = isRecorded && options.interventions === undefined
+  const failures = isExplained
     ? specific
     : [
         ...refusals(record.history, workload.isConditional, punctual, workload.needsLeader),
         ...unknownOutcomes(record.history, punctual, workload.needsLeader)
       ]
+  const isBlameless = validity !== false && failures.length === 0
+  const ofOperations =
+    isBlameless && isRecorded ? Silences.warnings(record.history, options, workload.needsLeader) : failures
   const races = dataRaces(record)
   const all = [...races, ...ofOperations, ...messageWarnings(record, options)]
   const warnings = isAimed ? AimedRuns.withoutRefusals(all, record.history) : all
@@ -93,9 +99,9 @@ export const judgeBy = <Results extends CheckerResults>(
  * Whether a reply can only be late because of the node, or of the faults in the history. If the order of messages is
  * chosen, or messages and nodes are slow, a reply can take seconds.
  */
-const isPunctual = (options: TestOptions): boolean =>
+const areDelaysRecorded = (options: TestOptions): boolean =>
   options.changePoints === undefined &&
-  options.interventions === undefined &&
+  options.interventions?.some(isOfMessage) !== true &&
   options.schedule === undefined &&
   options.faults.loss === 0 &&
   Duration.isLessThanOrEqualTo(Duration.sum(options.latency, options.jitter.mean), shortDelay)
@@ -122,11 +128,7 @@ export const unanswered = (
   ]
 }
 
-/** Whether the client received nothing at all, not even an error or a malformed reply. */
-const isUnanswered = ({ completion }: Call): boolean =>
-  completion === undefined ||
-  completion.error === "net-timeout" ||
-  (typeof completion.error === "string" && completion.error.startsWith("indeterminate: timeout: no reply to "))
+const isUnanswered = ({ completion }: Call): boolean => completion === undefined || Silences.isTimedOut(completion)
 
 /** In real time, a client takes a moment to send. */
 const isUnderWay = ({ completion, invocation }: Call, nanos: number): boolean =>

@@ -1,6 +1,7 @@
 /** Turns the record of a test into its verdict with proofs. */
 import * as Evidence from "../explain/Evidence.ts"
 import { found } from "../checkers/findings/Finding.ts"
+import * as Silences from "../checkers/Silences.ts"
 import { isClientOperation, nodeName } from "../record/History.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
 import { isException } from "../data/Exceptions.ts"
@@ -13,12 +14,15 @@ export const judgeWithEvidence = (workload: AnyWorkload, options: TestOptions, r
   withEvidence(workload, options, record, judgeBy(workload, options, record, judging))
 
 /** Selects the proofs for a result. The record of a stored run may lack the messages. */
-export const withEvidence = (
+export const withEvidence = (...judged: Parameters<typeof explaining>) => Evidence.finish(explaining(...judged))
+
+/** {@link withEvidence} with a pause before each proof, see `Evidence.selecting`. */
+export function* explaining(
   workload: AnyWorkload,
   options: TestOptions,
   record: Omit<TestRecord, "journal"> & Partial<Pick<TestRecord, "journal">>,
   result: TestResult<any>
-) => {
+) {
   const run = { ...record, ...options, workload }
   const excess = result.limits.flatMap(({ id, limit, measured, ok }) =>
     ok || id !== "serverMessagesPerOperation" || measured === undefined || record.stopped
@@ -26,7 +30,10 @@ export const withEvidence = (
       : found({ kind: "too-many-messages", measured, limit })
   )
   const isSlow = !record.stopped && result.limits.some(({ id, ok }) => !ok && id !== "serverMessagesPerOperation")
-  const [traffic] = Evidence.select(excess.length === 0 && isSlow ? [found({ kind: "too-slow" })] : excess, run)
+  const [traffic] = yield* Evidence.selecting(
+    excess.length === 0 && isSlow ? [found({ kind: "too-slow" })] : excess,
+    run
+  )
   const logs = new Map(Object.entries(record.storedLogs ?? record.logs))
 
   /** A handler that throws leaves its request unanswered, and only stderr shows why. Each log is shown once. */
@@ -48,11 +55,12 @@ export const withEvidence = (
       finding: { ...evidence.finding, log }
     }
   }
-  const anomalies = Evidence.select(result.anomalies, run).map(withLog)
+  const anomalies = (yield* Evidence.selecting(result.anomalies, run)).map(withLog)
   return {
     result,
-    warnings: Evidence.select(result.warnings, run).map(withLog),
+    warnings: (yield* Evidence.selecting(result.warnings, run)).map(withLog),
     anomalies,
+    remarks: Silences.remarks(record.history, options),
     ...(traffic !== undefined && { traffic })
   }
 }

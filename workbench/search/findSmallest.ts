@@ -1,5 +1,6 @@
 /** Finds the smallest run that fails in the same way as another. It is easier to read than the original. */
 import { Array, Cause, Duration, Effect, Order } from "effect"
+import { isUntested } from "../checkers/findings/Finding.ts"
 import type { Verdict } from "../checkers/Verdict.ts"
 import * as Causes from "../explain/Causes.ts"
 import * as Evidence from "../explain/Evidence.ts"
@@ -52,7 +53,7 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
     found: Pick<Verdict, "anomalies" | "warnings">
   ): Shrink.Run => {
     const anomalies = problemsOf({ ...found, strict })
-    const alike = anomalies.filter((anomaly) => anomaly.name === name)
+    const alike = anomalies.filter((anomaly) => anomaly.name === name && isUntested(anomaly) === isUntested(problem))
     const isKept =
       alike.length > 0 && Causes.isKept(problem, alike, { ...record, ...options, workload: workloads[workload] })
     return { options, record, anomalies: isKept ? anomalies : [] }

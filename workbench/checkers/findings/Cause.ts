@@ -94,8 +94,8 @@ const causes = {
       : "Every hop takes time. To which nodes could a node send a value, so that it needs fewer hops?"
   ],
   "stale-read": ({ key, newer, node, store, value }: Place & { node: string; value: string; newer: Write }) => [
-    `${store} answered ${node} ${value === "none" ? `that ${key} does not exist` : `with an old value of ${key}, ${value}`}: ${newer.node} had ` +
-      `changed it to ${newer.value} at ${seconds(newer.at)}. That store may return old values`,
+    `${store} answered ${node} ${value === "none" ? `that ${key} does not exist` : `with an old value of ${key}, ${brief(value)}`}: ${newer.node} had ` +
+      `changed it to ${brief(newer.value)} at ${seconds(newer.at)}. That store may return old values`,
     "What makes sure that the store answers with its latest value?",
     "seq-kv shows a node everything up to the last change that the node made itself. Writing the value that a key has already is no change. So write another one each time, such as a growing number, and then read."
   ],
@@ -125,5 +125,9 @@ const words = (cause: Cause): ReadonlyArray<string> =>
   Object.hasOwn(causes, cause.kind) ? [causes[cause.kind as keyof Causes](cause as never)].flat() : []
 
 export const sentence = (cause: Proved): string => `${words(cause)[0]}.`
+
+/** The sentence for something that happened, but has not been shown to be the cause. */
+export const observation = (cause: Proved): string =>
+  `${sentence(cause)} The run does not show that the failure depends on this.`
 
 export const questions = (cause: Cause): ReadonlyArray<string> => words(cause).slice(1)

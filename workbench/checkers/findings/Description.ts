@@ -9,7 +9,7 @@ import type { History } from "../../record/History.ts"
  * - `sentence`: one case in words, without the full stop.
  * - `remark`: a caption for the wrong reply.
  * - `questions`: hints for the author of the node. The first whose condition the run proves are given.
- * - `isUntested`: the anomaly only says that too few operations succeeded to test anything.
+ * - `isUntested`: the anomaly shows no bug. It only says that something was not tested, or could not be decided.
  * - `isRoot`: clients cannot use such a reply, so other anomalies follow from it.
  * - `leads`: whether a case with this proof explains the other anomalies of its run, and is therefore shown first.
  * - `showsLastLogs`: the steps include the last lines that their nodes logged, however long ago.
@@ -23,7 +23,7 @@ export interface Description<Facts = never> {
   readonly sentence: (facts: Facts, cite: Citations) => string
   readonly remark?: (facts: Facts) => string
   readonly questions?: Questions
-  readonly isUntested?: true
+  readonly isUntested?: true | ((facts: Facts) => boolean)
   readonly isRoot?: true
   readonly leads?: (proof: History) => boolean
   readonly showsLastLogs?: true

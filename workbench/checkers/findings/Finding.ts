@@ -66,15 +66,39 @@ export const description = ({ finding, name }: Pick<Anomaly, "finding" | "name">
   return others.length === 0 ? { ...(only as Description<Finding> | undefined) } : {}
 }
 
-/** The problem that a run is about: a reply that clients cannot use, else the first anomaly, else the first warning. */
+/** Whether an anomaly only says that something was not tested, or could not be decided. */
+export const isUntested = (anomaly: Pick<Anomaly, "finding" | "name">): boolean => {
+  const { isUntested = false } = description(anomaly)
+  return typeof isUntested === "function" ? anomaly.finding !== undefined && isUntested(anomaly.finding) : isUntested
+}
+
+/** Orders problems by what they prove: bugs first, then final reads that failed, and last what was left untested. */
+export const byWeight = <A extends Pick<Anomaly, "finding" | "name">>(problems: ReadonlyArray<A>): ReadonlyArray<A> => {
+  const rankOf = (problem: A) => (isUntested(problem) ? 2 : Number(problem.name === "unanswered-final-read"))
+  return problems.toSorted((left, right) => rankOf(left) - rankOf(right))
+}
+
+/**
+ * The problem that a run is about: a reply that clients cannot use, else the weightiest of the findings that decide its
+ * verdict, else the first warning. A report says whether it is `strict`, and a page has the `verdict`.
+ */
 export const first = <A extends Anomaly>({
   anomalies,
+  strict,
+  verdict,
   warnings
-}: Record<"anomalies" | "warnings", ReadonlyArray<A>>): A | undefined =>
-  warnings.find(({ name }) => name === "malformed-reply") ??
-  warnings.find((warning) => description(warning).isRoot) ??
-  anomalies[0] ??
-  warnings[0]
+}: Record<"anomalies" | "warnings", ReadonlyArray<A>> & {
+  readonly strict?: boolean
+  readonly verdict?: string
+}): A | undefined => {
+  const mayBeWarning = (strict ?? verdict === "invalid") && anomalies.every(isUntested)
+  return (
+    warnings.find(({ name }) => name === "malformed-reply") ??
+    warnings.find((warning) => description(warning).isRoot) ??
+    byWeight(mayBeWarning ? [...anomalies, ...warnings] : anomalies)[0] ??
+    warnings[0]
+  )
+}
 
 /** The meaning of an anomaly in a few words. */
 export const headline = (anomaly: Anomaly): string => {

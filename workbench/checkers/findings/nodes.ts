@@ -36,6 +36,7 @@ export const nodes = {
   "never-succeeded": {
     headline: ({ f }: NeverSucceeded) => `No ${f} succeeded.`,
     meaning: "No request of one kind succeeded. The verdict is unknown if a fault may explain each failure.",
+    isUntested: ({ excuse }: NeverSucceeded) => excuse !== undefined,
     sentence: ({ count, excuse, f, problem }: NeverSucceeded) =>
       `No ${f} operation succeeded` +
       (excuse === "disturbed"
@@ -121,9 +122,11 @@ export const nodes = {
   },
   "endless-messages": {
     headline: "The nodes never stop sending.",
-    meaning: "The nodes sent far more messages within a second than any correct design needs. The test is stopped.",
-    sentence: ({ count }: { count: number }) =>
-      `The nodes sent ${count} messages within a second, and the test was stopped`,
+    meaning:
+      "The nodes sent far more messages within a second than any correct design needs, or kept polling in vain while a client waited. The test is stopped.",
+    sentence: ({ count, stalled }: { count: number; stalled?: number | undefined }) =>
+      `The nodes sent ${count} messages within a second, and the test was stopped` +
+      (stalled === undefined ? "" : `: a client had been waiting for ${stalled} s, though no fault was in force`),
     blames: "none"
   },
   "circulating-message": {

@@ -8,7 +8,7 @@ import * as Files from "../../../src/services/storage/Files.ts"
  * - `directory`: the folder in which runs are stored.
  * - `keep`: which runs stay there.
  * - `shrink`: whether to search for the smallest run that fails in the same way.
- * - `announces`: whether to print the verdict and the anomaly on stderr before that search, which can take minutes.
+ * - `announces`: whether to print the verdict on stderr before a long explanation, and before that search.
  * - `logStderr`, `logNetSend`, `logNetRecv`: whether to print the logs of nodes, and messages, on stderr.
  * - `reached`: whether to report the states that nodes reached, for a guided search.
  * - `original`: the path of the stored run that is replayed, if any.

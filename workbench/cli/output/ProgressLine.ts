@@ -14,12 +14,15 @@ export interface Shown<in out P> {
 /** The faults of a run that is being shrunk are not counted: at first, each random latency is one of them. */
 export const ofTest: Shown<Progress> = {
   initial: notStarted,
-  describe: ({ flood, messages, operations, seconds, smallest }) => {
+  describe: ({ explaining, flood, messages, operations, seconds, smallest }) => {
     if (smallest !== undefined) {
       return (
         `shrinking: still fails with ${counted(smallest.nodes, "node")} and ` +
         `${counted(smallest.operations, "operation")} (${smallest.tried} tried)`
       )
+    }
+    if (explaining !== undefined) {
+      return `looking for the steps of ${explaining} in ${messages} messages`
     }
     return flood === undefined
       ? `${seconds.toFixed(1)} s, ${operations} operation${operations === 1 ? "" : "s"}, ${messages} messages`

@@ -1,12 +1,13 @@
 /** `it.simulate`: runs a workload with faults on a cluster in simulated time, one seed after another. */
 import { Effect, Predicate } from "effect"
+import * as Finding from "../../checkers/findings/Finding.ts"
 import * as EvidenceText from "../../explain/EvidenceText.ts"
 import * as JudgedTest from "../../run/JudgedTest.ts"
 import { figuresOf } from "../../run/Figures.ts"
 import type { Nodes } from "../../run/Simulation.ts"
 import * as ReportTable from "../../plan/ReportTable.ts"
 import * as TestReport from "../../plan/TestReport.ts"
-import { unmet } from "../../world/faults/ChosenMessages.ts"
+import { unmet, whyUnmet } from "../../world/faults/ChosenMessages.ts"
 import * as Intervention from "../../world/faults/Intervention.ts"
 import * as FailedTest from "./FailedTest.ts"
 import * as SeededTest from "./SeededTest.ts"
@@ -68,8 +69,8 @@ export const run = Effect.fnUntraced(function* (
   if (result.valid) {
     // Released tests may have a list with a message that is not sent, and they keep passing.
     const idle = Predicate.isString(interventions) ? unmet(chosen ?? [], judged.record.journal) : []
-    const text = `With seed ${seed}, ${Intervention.printAll(idle)} met no message`
-    return yield* idle.length === 0 ? Effect.void : Effect.fail(failure([text, "", `To run it again: ${again}`]))
+    const lines = idle.map((each) => `With seed ${seed}, ${whyUnmet(each, judged.record.journal)}`)
+    return yield* idle.length === 0 ? Effect.void : Effect.fail(failure([...lines, "", `To run it again: ${again}`]))
   }
   const title = `${workload.name}, seed ${seed}`
   const subject = { challenge: null, workload: workload.name, strategy: null, strict: settings.strict ?? false }
@@ -93,7 +94,8 @@ export const run = Effect.fnUntraced(function* (
   })
   const proofs = [
     ...result.limits.filter(({ ok }) => !ok).map((missed) => `  ${ReportTable.missedLimit(missed)}`),
-    ...TestReport.problemsOf(report).flatMap(EvidenceText.lines)
+    ...Finding.byWeight(TestReport.problemsOf(report)).flatMap(EvidenceText.lines),
+    ...(report.remarks ?? []).map((remark) => `  note: ${remark}`)
   ]
   const failsAgain = Effect.map(JudgedTest.run(nodes, settings), (other) => !other.result.valid)
   const switches = yield* Switches.explain(

@@ -78,6 +78,8 @@ export interface Summary {
   readonly clocks?: string
   readonly anomalies: ReadonlyArray<Evidence>
   readonly warnings: ReadonlyArray<Evidence>
+  /** Sentences about the run that do not change its verdict. */
+  readonly remarks?: ReadonlyArray<string>
   /** A summary of the nodes' messages, if the run exceeded its limit. */
   readonly traffic?: Evidence
   /** Messages that show what happened, if there is no problem. */

@@ -18,7 +18,7 @@ export const summary = (
   report: TestReport.TestReport,
   surroundings: Pick<PageData.Summary, "again" | "files" | "example" | "pinpoint">
 ): PageData.Summary => {
-  const { challenge, nodes, options, seed, smallest, strategy, traffic, workload } = report
+  const { challenge, nodes, options, remarks, seed, smallest, strategy, traffic, workload } = report
   const { again } = surroundings
   const plane = planeOf(report)
   return {
@@ -36,6 +36,7 @@ export const summary = (
     ...(nodes?.kind === "cluster" && { clocks: ofObserver }),
     anomalies: report.anomalies,
     warnings: report.warnings,
+    ...(remarks && { remarks }),
     ...(traffic && { traffic }),
     ...(plane && { plane }),
     ...(smallest && again !== undefined && { smallest: smallestOf(smallest, again) }),

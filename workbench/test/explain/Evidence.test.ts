@@ -384,3 +384,11 @@ describe("a record that no poll returned", () => {
     )
   })
 })
+
+it("the steps show no change of the cuts after which the same links are cut", () => {
+  const { explanation } = lose(({ fault, send }) =>
+    fault("cut-a", cut, () => fault("cut-b", cut, () => send("n0", "n1", news, false)))
+  )
+  const faults = explanation!.steps.flatMap(({ event, text }) => (event ? text : []))
+  assert.deepStrictEqual(faults, ["n0 is cut off from n1", "the network heals"])
+})

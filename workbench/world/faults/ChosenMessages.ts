@@ -1,8 +1,9 @@
 /** Finds the messages that interventions name. */
 import type { Message } from "../../../src/protocol/Message.ts"
+import { list } from "../../data/list.ts"
 import { isClient } from "../../record/isClient.ts"
 import type { Journal } from "../../record/Journal.ts"
-import { type Intervention, isOfMessage, type OfMessage } from "./Intervention.ts"
+import { type Intervention, isOfMessage, type OfMessage, printAll } from "./Intervention.ts"
 
 /** Returns a function that finds the interventions for a message. Call it once for each, in the order of sending. */
 export const matcher = (
@@ -38,4 +39,22 @@ export const unmet = (interventions: ReadonlyArray<Intervention>, journal: Journ
     }
   }
   return [...left]
+}
+
+/** Says that an intervention met no message, and which messages its sender did send. */
+export const whyUnmet = (intervention: OfMessage, journal: Journal): string => {
+  const { dest, src } = intervention
+  const between = journal.flatMap(({ event, message }) =>
+    event === "send" && !isClient(message.src) && !isClient(message.dest) ? message : []
+  )
+  const onLink = between.filter((message) => message.src === src && message.dest === dest)
+  const kinds = list(
+    Array.from(
+      Map.groupBy(onLink.length > 0 ? onLink : between, ({ body }) => body.type),
+      ([type, { length }]) => `${length} ${type}`
+    )
+  )
+  const others = kinds === "" ? "servers sent each other nothing" : `other links carried ${kinds}`
+  const sent = onLink.length > 0 ? kinds : `nothing, and ${others}`
+  return `${printAll([intervention])} met no message: ${src} sent ${dest} ${sent}.`
 }

@@ -19,7 +19,7 @@ import type { Scene } from "./Scene.ts"
 type Props = { readonly data: PageData }
 
 export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
-  const { again, clocks, files, pinpoint, plane, whole } = data.summary
+  const { again, clocks, files, pinpoint, plane, remarks, whole } = data.summary
   const problem = Finding.first(data.summary)
   const told = data.shrunk ? data.summary.smallest?.evidence : problem
   const hints = told === undefined ? [] : Finding.questions(told)
@@ -58,6 +58,9 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
           <Knowledge data={data} />
           {again !== undefined && <Again data={data} again={again} />}
         </div>
+        {remarks?.map((remark) => (
+          <p key={remark}>{remark}</p>
+        ))}
         {clocks !== undefined && <p class="muted">{clocks}</p>}
         {pinpoint !== undefined && <Turn point={pinpoint} end={scene.end} />}
         <Problems data={data} end={scene.end} />

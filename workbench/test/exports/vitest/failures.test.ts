@@ -67,7 +67,7 @@ describe("it.simulate", () => {
       )
       assert.include(message, `\nTo run it again: ${again}\n`)
       assert.deepInclude(JSON.parse(results), {
-        format: { name: "run", version: 5, since: "0.6.0" },
+        format: { name: "run", version: 6, since: "0.7.0" },
         version: manifest.version,
         workload: "g-counter",
         seed: 3,
@@ -152,7 +152,7 @@ it.live("a test fails if an intervention meets no message, and names only that i
     const chosen = { interventions: "lose seq-kv n0 cas_ok, lose seq-kv n0 cas_okay", seed: "3" }
     const settings = { workload: "g-counter", nodeCount: 1, timeLimit: "3 seconds", ...chosen } as const
     const simulated = yield* failureOf(simulate.run(layer, settings, context))
-    assert.include(simulated.message, "With seed 3, lose seq-kv n0 cas_okay met no message")
+    assert.match(simulated.message, /With seed 3, lose seq-kv n0 cas_okay met no message: seq-kv sent n0 .*\d+ cas_ok/)
     const controlled = yield* failureOf(
       cluster.run(
         layer,
@@ -168,6 +168,6 @@ it.live("a test fails if an intervention meets no message, and names only that i
         context
       )
     )
-    assert.strictEqual(controlled.message, "lose seq-kv n0 cas_okay met no message")
+    assert.match(controlled.message, /^lose seq-kv n0 cas_okay met no message: seq-kv sent n0 .*\d+ cas_ok[^\n]*\.$/)
   })
 )

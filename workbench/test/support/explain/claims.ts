@@ -33,6 +33,10 @@ const facts = {
     raw`a restart erased the memory of (?<nodes>[^(]*) \(${anySteps}\)`,
   arrived: `Of the messages with ${value} that were sent to ${node} before it answered, ${tally}`,
   reached: raw`Of the messages that ${src} sent to ${node} between ${anySteps} and the answer of \k<node>, ${tally}`,
+  relayed:
+    raw`${node} received what ${src} had written to [\w-]+ during (?<writer>T\d+) \(${anySteps}\), ` +
+    raw`and still answered T\d+ without the write of \k<writer>`,
+  observed: raw`.+\. The run does not show that the failure depends on this`,
   repeated:
     raw`${node} received the same request from ${src} twice \(${anySteps}\)\. ` +
     "The second was sent before a reply to the first had arrived",

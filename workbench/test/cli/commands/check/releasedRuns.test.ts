@@ -89,9 +89,10 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       { commit: "5944d091", workload: "unique-ids", code: 1, has: ["smallest"] },
       { commit: "5944d091", workload: "kafka", code: 0, has: [] },
       { commit: "5944d091", workload: "g-counter", code: 0, has: [] },
-      { commit: "5944d091", workload: "echo", code: 1, has: [] }
+      { commit: "5944d091", workload: "echo", code: 1, has: [] },
+      { commit: "382e81cf", workload: "txn-list-append", code: 1, has: [] }
     ])(
-      "in the format run 3 or 4 opens whole, and keeps its verdict: $workload of $commit",
+      "in the formats run 3 to 5 opens whole, and keeps its verdict: $workload of $commit",
       ({ code, commit, has, workload }) =>
         Effect.gen(function* () {
           const fs = yield* FileSystem.FileSystem

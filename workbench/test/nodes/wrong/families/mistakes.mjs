@@ -68,6 +68,11 @@ const register = {
   copy: ({ key, value }) => void (data[key] = value)
 }
 
+const spin = async (request, store = "lin-kv") => {
+  const reply = await call(store, request)
+  return reply.type === "error" ? spin(request, store) : reply
+}
+
 const mistakes = {
   "counts-alone": { generate: () => ({ id: count++ }) },
   "keeps-values": spreading(() => {}),
@@ -174,7 +179,32 @@ const mistakes = {
     txn: ({ txn }) => (tell({ type: "copy", writes: txn.filter(([f]) => f === "w") }), { txn: execute(txn) }),
     copy: ({ writes }) => void execute(writes)
   },
-  "answers-from-copy": register
+  "answers-from-copy": register,
+  "never-unlocks": { add: () => spin({ type: "cas", key: "lock", from: 0, to: 1, create_if_not_exists: true }) },
+  "ignores-acknowledgements": spreading((message) =>
+    me.others.forEach(function repeat(node) {
+      call(node, { type: "tell", message }).then(() => repeat(node))
+    })
+  ),
+  // It repeats a stale read of lww-kv until the state is there, which is right.
+  "files-keys-by-node": {
+    txn: async ({ txn }) => {
+      const [from, to] = [await stored("lin-kv", "head"), `${me.id}-${++count}`]
+      const state = from === 0 ? {} : (await spin({ type: "read", key: from }, "lww-kv")).value
+      const done = txn.map(([f, key, value]) => {
+        const list = (state[`${me.id} ${key}`] ??= [])
+        return [f, key, f === "r" ? [...list] : (list.push(value), value)]
+      })
+      await call("lww-kv", { type: "write", key: to, value: state })
+      const { type } = await call("lin-kv", { type: "cas", key: "head", from, to, create_if_not_exists: true })
+      return type === "error" ? { type, code: 30 } : { txn: done }
+    }
+  },
+  // The name of the latest adder in the store has no effect on the total.
+  "adds-alone-with-statistics": {
+    add: async (request) => (await call("seq-kv", { type: "write", key: "adder", value: me.id }), counter.add(request)),
+    read: async () => (await stored("seq-kv", "adder"), counter.read())
+  }
 }
 
 serve(mistakes[process.argv.at(-1)])

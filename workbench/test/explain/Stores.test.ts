@@ -1,0 +1,43 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { claimOf } from "../support/explain/claims.ts"
+import { explain } from "../support/explain/mistakes.ts"
+
+describe("a store", () => {
+  it.effect("is not blamed for a stale read that the node repeated", () =>
+    Effect.gen(function* () {
+      const { all } = yield* explain("files-keys-by-node", "txn-list-append", { rate: 100 })
+      assert.isTrue(
+        all.some(({ explanation }) => explanation!.steps.some(({ notes }) => /OUT OF DATE/.test(`${notes}`)))
+      )
+      assert.deepStrictEqual(
+        all.flatMap(({ cause }) => cause ?? []),
+        []
+      )
+      assert.notMatch(all.flatMap(({ explanation }) => explanation!.facts).join(), /lww-kv answered/)
+    })
+  )
+
+  it.effect("is shown to have passed on a write that a transaction missed", () =>
+    Effect.gen(function* () {
+      const operations = [
+        ["append", 9, 1],
+        ["r", 9, null]
+      ].map((step, client) => ({ time: client * 1e8, client, f: "txn", value: [step] }))
+      const { all } = yield* explain("files-keys-by-node", "txn-list-append", { operations, finalReads: false })
+      assert.containSubset(claimOf(all[0]!.explanation!.facts[0]!), { kind: "relayed", node: "n1", src: "n0" })
+    })
+  )
+
+  it.effect("is only observed if the failure is not about the value that a node missed there", () =>
+    Effect.gen(function* () {
+      const { all } = yield* explain("adds-alone-with-statistics", "g-counter", { kv: "stale" })
+      const { cause, explanation } = all.find(({ name }) => name === "final-read-unacceptable")!
+      assert.isUndefined(cause)
+      assert.include(
+        explanation!.facts.map((fact) => claimOf(fact).kind),
+        "observed"
+      )
+    })
+  )
+})

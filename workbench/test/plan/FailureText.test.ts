@@ -1,0 +1,87 @@
+import { assert, describe, it } from "@effect/vitest"
+import { reportOf } from "../../plan/execute.ts"
+import { details } from "../../plan/FailureText.ts"
+import { mainProblem } from "../../plan/TestReport.ts"
+import * as TestOptions from "../../run/TestOptions.ts"
+import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
+
+/** The report and its lines for a history of two nodes whose entries are a second apart. */
+const judged = (workload: "lin-kv" | "unique-ids", strict: boolean, ...entries: ReadonlyArray<TinyEntry>) => {
+  const options = TestOptions.make({ nodeCount: 2, concurrency: 2, seed: "1" })
+  const plan = { challenge: null, workload, nodes: { kind: "layer", strategy: "x" }, options, limits: null, strict }
+  const report = reportOf(plan as never, { history: tinyHistory(...entries), journal: [], originNanos: 0, logs: {} })
+  return { report, lines: details(report).split("\n") }
+}
+
+const during = (...entries: ReadonlyArray<TinyEntry>): ReadonlyArray<TinyEntry> => [
+  ["nemesis", "info", "start-partition"],
+  ["nemesis", "info", "start-partition", ["isolated", { n0: ["n1"] }]],
+  ...entries,
+  ["nemesis", "info", "stop-partition"],
+  ["nemesis", "info", "stop-partition", "network-healed"]
+]
+const ok = (process: number, f: string, value: unknown): ReadonlyArray<TinyEntry> => [
+  [process, "invoke", f, value],
+  [process, "ok", f, value]
+]
+const failed = (
+  process: number,
+  f: string,
+  value: unknown,
+  error: unknown = "net-timeout"
+): ReadonlyArray<TinyEntry> => [
+  [process, "invoke", f, value],
+  [process, error === "net-timeout" ? "info" : "fail", f, value, { error }]
+]
+
+describe("an invalid run", () => {
+  const untested = during(...failed(1, "cas", [0, [1, 2]], ["temporarily-unavailable", "busy"]))
+
+  it.each([
+    { name: "nonlinearizable", strict: false, entries: [...ok(0, "write", [0, 1]), ...ok(1, "read", [0, 2])] },
+    {
+      name: "never-succeeded: No write",
+      strict: false,
+      entries: [0, 1].flatMap((n) => failed(n, "write", [0, 1], ["not-supported", ""]))
+    },
+    {
+      name: "unknown-outcome",
+      strict: true,
+      entries: [...ok(0, "write", [0, 1]), ...[0, 2].flatMap((n) => failed(n, "write", [0, 1]))]
+    }
+  ])("leads with $name, and not with the cas that a fault left untested", ({ entries, name, strict }) => {
+    const { lines, report } = judged("lin-kv", strict, ...entries, ...untested)
+    assert.match(lines[0]!, /: invalid$/)
+    assert.isTrue(lines[1]!.startsWith(`  ${name}`), lines[1])
+    assert.notInclude(`${mainProblem(report)!.message}`, "not tested")
+  })
+})
+
+describe("a kind of request that is never answered again", () => {
+  const answered = [...ok(0, "generate", 1), ...ok(1, "generate", 2)]
+  const open = [0, 2].flatMap((process) => failed(process, "generate", null))
+  const note = "  note: No generate was answered from 1 s to the end at n0: 2 timed out."
+
+  it("is only a remark if a fault excuses every request", () => {
+    const { lines, report } = judged("unique-ids", true, ...answered, ...during(...open))
+    assert.deepStrictEqual([report.valid, lines.slice(1)], [true, [note]])
+  })
+
+  it("is no remark if a later request was answered", () =>
+    assert.deepStrictEqual(judged("unique-ids", true, ...answered, ...during(...open, ...ok(4, "generate", 3))).lines, [
+      ""
+    ]))
+
+  it.each([true, false])("fails only a strict test if a request was sent before the fault: strict %s", (strict) => {
+    const writes = [0, 2, 4].map((process) => failed(process, "write", [0, 1]))
+    const { lines, report } = judged(
+      "lin-kv",
+      strict,
+      ...ok(0, "write", [0, 1]),
+      ...writes[0]!,
+      ...during(...writes.slice(1).flat())
+    )
+    assert.strictEqual(report.valid, !strict)
+    assert.include(lines, "  note: No write was answered from 1 s to the end at n0: 3 timed out.")
+  })
+})
