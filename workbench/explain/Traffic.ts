@@ -4,11 +4,17 @@ import { contentOf, isBetweenServers, type Trace, type Traced } from "../record/
 import { keyOf, type Reason, type Run, sentOf } from "./IndexedRun.ts"
 import { chainTo, reach } from "./Knowledge.ts"
 
-/** Finds the message that was repeated most often at the end of a run, ignoring ids, and its receiver's answer. */
-export const repetition = ({ trace }: Run): Reason | undefined => {
+/**
+ * Finds the message that was repeated most often at the end of a run, ignoring ids, and its receiver's answer. A store
+ * is never blamed for answering, and the reply of a node is chosen only if no other message repeats.
+ */
+export const repetition = ({ nodes, trace }: Run): Reason | undefined => {
   const last = trace.messages.slice(-10_000).filter(isBetweenServers)
-  const lost = last.filter((each) => trace.fateOf(each).kind === "lost")
-  const suspects = 2 * lost.length > last.length ? lost : last
+  const ofNodes = last.filter(({ message }) => nodes.includes(message.src))
+  const unasked = ofNodes.filter((each) => trace.requestOf(each) === undefined)
+  const own = largest(Map.groupBy(unasked, contentOf).values()).length >= fewest ? unasked : ofNodes
+  const lost = own.filter((each) => trace.fateOf(each).kind === "lost")
+  const suspects = 2 * lost.length > own.length ? lost : own
   const alike = largest(Map.groupBy(suspects, contentOf).values())
   const onLink = largest(Map.groupBy(alike, ({ message: { dest, src } }) => `${src} ${dest}`).values())
   const [first] = onLink
@@ -19,7 +25,7 @@ export const repetition = ({ trace }: Run): Reason | undefined => {
     return { cause, messages: onLink.slice(0, 3) }
   }
   if (first === undefined || alike.length < fewest) {
-    const messages = lastArrived(last, 3)
+    const messages = lastArrived(own, 3)
     return messages[0] && { cause: { kind: "distinct-messages", ...sentOf(messages.at(-1)!) }, messages }
   }
   // The first of these messages may have begun the loop. It is then not a reply, although the later ones are.
@@ -51,16 +57,16 @@ const fewest = 100
 const turnsBack = ({ message: first }: Traced, { message: next }: Traced): boolean =>
   next.id > first.id && next.src === first.dest && next.dest === first.src
 
-/** The last of these messages that arrived and was answered, with the answer and the sender's next repetition. */
+/** The last of these messages that arrived and was answered, with the answer and the next such exchange. */
 const lastReturned = (alike: ReadonlyArray<Traced>, all: ReadonlyArray<Traced>, replyTo: Trace["replyTo"]) => {
   for (const asked of alike.toReversed().slice(0, fewest)) {
     const answers = asked.message.body.msg_id === undefined ? all : [replyTo(asked) ?? asked]
     const answer = answers.find(
       (each) => turnsBack(asked, each) && each.received !== undefined && each.sent >= arrival(asked)
     )
-    const again = answer && alike.find((each) => turnsBack(answer, each))
+    const again = answer && alike.find((each) => turnsBack(answer, each) && each.received !== undefined)
     if (again !== undefined) {
-      return [asked, answer!, again] as const
+      return [asked, answer!, again, replyTo(again) ?? again] as const
     }
   }
   return undefined

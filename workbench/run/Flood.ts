@@ -1,9 +1,15 @@
-/** Notices nodes that send messages without end, while their test is still running. */
+/** Notices nodes that send messages without end while their test is running, and tells them from nodes that poll. */
 import { Data, Effect } from "effect"
+import { isTimedOut } from "../checkers/Silences.ts"
+import { maxOf } from "../data/Extremes.ts"
+import { firstWhere } from "../data/Sorted.ts"
+import * as FaultsInForce from "../record/FaultsInForce.ts"
+import { type History, isClientOperation } from "../record/History.ts"
 import type { Journal, JournalEntry } from "../record/Journal.ts"
-import { contentOf, isBetweenServers, isShort } from "../record/Trace.ts"
+import { contentOf, isBetweenServers, isRequest, isShort } from "../record/Trace.ts"
 
-export class Flood extends Data.TaggedError("Flood")<{ readonly messages: number }> {}
+/** `messages` were sent within a second. If they kept a client waiting, `stalled` has the seconds. */
+export class Flood extends Data.TaggedError("Flood")<{ readonly messages: number; readonly stalled?: number }> {}
 
 interface Counts {
   readonly seconds: number
@@ -11,25 +17,179 @@ interface Counts {
   readonly messages: number
 }
 
+/** The test that a guard watches. Its journal and its history grow while it runs. */
+export interface Guarded {
+  readonly nodeCount: number
+  /** The lengths in seconds of the periods in which messages are counted. */
+  readonly periods: ReadonlyArray<number>
+  readonly journal: Journal
+  readonly history: () => History
+  readonly faults: FaultsInForce.Constant
+  /** Lets every further message between servers take as long as between processes. */
+  readonly pace: () => void
+}
+
 /**
  * Stops a simulated test that has too many messages within a period. Without latency, simulated time may never advance.
- * With latencies, the messages may multiply at each hop.
+ * With latencies, the messages may multiply at each hop. The limit is far above the traffic of correct nodes, even if
+ * each node keeps sending all values to all others.
  *
- * The limit is far above the traffic of correct nodes, even if each node keeps sending all values to all others.
+ * Nodes that poll, as for a lock, may be waiting for something that only needs time to pass. So their test is paced
+ * instead, and from then on {@link pacedGuard} decides.
  */
-export const guard = (nodeCount: number, periodSeconds: number) => {
-  const pairs = nodeCount ** 2
-  const [minimum, maximum] = [50_000 * periodSeconds, Math.max(1_000_000, 1000 * pairs)]
-  let start: Counts = { seconds: 0, operations: 0, messages: 0 }
-  return (now: Counts): Effect.Effect<void, Flood> => {
-    if (now.seconds >= start.seconds + periodSeconds) {
-      start = now
+export const guard = (test: Guarded): ((now: Counts) => Effect.Effect<void, Flood>) => {
+  const { journal, nodeCount, pace, periods } = test
+  const zero = { seconds: 0, operations: 0, messages: 0 }
+  const counters = periods.map((seconds) => ({ minimum: 50_000 * seconds, since: counter(seconds, zero) }))
+  let paced: ReturnType<typeof pacedGuard> | undefined
+  const check = (now: Counts): Flood | undefined => {
+    const [messages] = counters
+      .map(({ minimum, since }) => ({ minimum, count: since(now).messages }))
+      .flatMap(({ count, minimum }) => (count > Math.max(minimum, limitAt(now, nodeCount)) ? count : []))
+    const isFrozen =
+      journal.length > 2 * sampled && journal.at(-1)!.timeNanos - journal.at(-2 * sampled)!.timeNanos < 1e6
+    const polls = messages !== undefined || isFrozen ? pollsIn(journal.slice(-sampled)) : []
+    // Within the limit, a node that reads many keys in turn is left alone.
+    if (polls.length > 0 && (messages !== undefined || 10 * new Set(polls).size <= polls.length)) {
+      pace()
+      paced = pacedGuard(test)
+      return undefined
     }
-    const messages = now.messages - start.messages
-    return messages <= Math.max(minimum, Math.min(100 * pairs * (1 + now.operations), maximum))
-      ? Effect.void
-      : Effect.fail(new Flood({ messages }))
+    return messages === undefined ? undefined : new Flood({ messages })
   }
+  return (now) => {
+    const flood = (paced ?? check)(now)
+    return flood === undefined ? Effect.void : Effect.fail(flood)
+  }
+}
+
+/** The most messages that correct nodes send within a period. */
+const limitAt = ({ operations }: Counts, nodeCount: number): number => {
+  const pairs = nodeCount ** 2
+  return Math.min(100 * pairs * (1 + operations), Math.max(1_000_000, 1000 * pairs))
+}
+
+/** The number of entries at the end of the journal in which polls are looked for. */
+const sampled = 4000
+
+/** Returns a function that counts the operations and messages since the current period began. */
+const counter = (periodSeconds: number, first: Counts) => {
+  let start = first
+  return (now: Counts): Omit<Counts, "seconds"> => {
+    start = now.seconds >= start.seconds + periodSeconds ? now : start
+    return { operations: now.operations - start.operations, messages: now.messages - start.messages }
+  }
+}
+
+/**
+ * The contents of the polls among some entries, or none unless polling causes their traffic. A poll is a request that
+ * a node sends when it has just received a reply. Polls do not multiply, so nearly all requests have been answered.
+ */
+const pollsIn = (entries: Journal): ReadonlyArray<string> => {
+  const hasReply = new Map<string, boolean>()
+  const open = new Set<string>()
+  const polls: Array<string> = []
+  let requests = 0
+  for (const entry of entries.filter(isBetweenServers)) {
+    const { body, dest, src } = entry.message
+    if (entry.event === "recv") {
+      hasReply.set(dest, body.in_reply_to !== undefined)
+    } else if (isRequest(entry)) {
+      requests++
+      open.add(`${src} ${dest} ${body.msg_id}`)
+      polls.push(...(hasReply.get(src) === true ? [`${linkOf(entry)} ${contentOf(entry)}`] : []))
+    } else {
+      open.delete(`${dest} ${src} ${body.in_reply_to}`)
+    }
+  }
+  // A poll has four entries with its reply, and eight if its receiver passes it on.
+  return 12 * polls.length >= entries.length && 5 * open.size <= requests ? polls : []
+}
+
+/**
+ * Stops a paced test whose loops get nowhere: they multiply or keep a client waiting, and their answers stay the same.
+ * A loop is always allowed for each pair of nodes, and for each node and unanswered request.
+ */
+const pacedGuard = ({ faults, history: soFar, journal, nodeCount }: Guarded) => {
+  const since = counter(0.1, { seconds: -Infinity, operations: 0, messages: 0 })
+  const sentInLast = (seconds: number) =>
+    journal
+      .slice(firstWhere(journal, ({ timeNanos }) => timeNanos > journal.at(-1)!.timeNanos - seconds * 1e9))
+      .filter((entry) => entry.event === "send" && isBetweenServers(entry))
+  /** When each process sent the request that has not been answered. */
+  const waiting = new Map<number, number>()
+  let [seen, answeredNanos, countedSeconds, lookedSeconds] = [0, 0, -Infinity, -Infinity]
+
+  const multiplied = (now: Counts): Flood | undefined => {
+    const { messages, operations } = since(now)
+    const allowed = perLoop * nodeCount * (nodeCount + waiting.size) + 10 * nodeCount ** 2 * operations
+    const isDue = messages > allowed && now.seconds > countedSeconds + 0.1
+    countedSeconds = isDue ? now.seconds : countedSeconds
+    const isFlood =
+      messages > Math.max(allowed, limitAt(now, nodeCount)) || (isDue && streaksIn(sentInLast(0.1)).ended === 0)
+    return isFlood ? new Flood({ messages }) : undefined
+  }
+
+  const stalled = (now: Counts, history: History): Flood | undefined => {
+    if (now.seconds < lookedSeconds + 1) {
+      return undefined
+    }
+    const calmNanos = maxOf(FaultsInForce.periods(history, faults).map(({ to = Infinity }) => to + recoveryNanos))
+    const overdue = [...waiting.values()].filter(
+      (nanos) => nanos >= calmNanos && now.seconds - nanos / 1e9 >= stallSeconds
+    )
+    lookedSeconds = overdue.length === 0 ? lookedSeconds : now.seconds
+    const sent = overdue.length === 0 ? [] : sentInLast(1)
+    const { ended, open } = streaksIn(sent)
+    // If other clients are answered, a request may just be unlucky in the competition for a lock.
+    const isStuck = maxOf(overdue) >= answeredNanos || (open >= 100 && ended < 10)
+    return isStuck && sent.length >= minBusy ? new Flood({ messages: sent.length, stalled: stallSeconds }) : undefined
+  }
+
+  return (now: Counts): Flood | undefined => {
+    const history = soFar()
+    for (const entry of history.slice(seen).filter(isClientOperation)) {
+      if (entry.type === "invoke") {
+        waiting.set(entry.process, entry.time)
+      } else if (!isTimedOut(entry)) {
+        waiting.delete(entry.process)
+        answeredNanos = entry.time
+      }
+    }
+    seen = history.length
+    return seen === 0 ? undefined : (multiplied(now) ?? stalled(now, history))
+  }
+}
+
+/** The most messages that one loop sends in a tenth of a second once it is paced. */
+const perLoop = 250
+
+/** How long a client may wait in vain, how long after a fault that time begins, and a slow loop's messages a second. */
+const stallSeconds = 3
+const recoveryNanos = 5e9
+const minBusy = 500
+
+/**
+ * The longest streak of equal replies to equal requests that has `ended`, as when a lock changes hands, and the longest
+ * that is still `open`. The texts of errors are ignored.
+ */
+const streaksIn = (sent: Journal): { readonly ended: number; readonly open: number } => {
+  const asked = new Map<string, string>()
+  const streaks = new Map<string, { readonly answer: string; readonly length: number }>()
+  let ended = 0
+  for (const entry of sent) {
+    const { body, dest, src } = entry.message
+    const request = asked.get(`${dest} ${src} ${body.in_reply_to}`)
+    if (isRequest(entry)) {
+      asked.set(`${src} ${dest} ${body.msg_id}`, `${dest} ${contentOf(entry)}`)
+    } else if (request !== undefined) {
+      const answer = body.type === "error" ? String(body["code"]) : contentOf(entry)
+      const before = streaks.get(request) ?? { answer, length: 0 }
+      ended = before.answer === answer ? ended : Math.max(ended, before.length)
+      streaks.set(request, { answer, length: before.answer === answer ? before.length + 1 : 1 })
+    }
+  }
+  return { ended, open: maxOf(Array.from(streaks.values(), ({ length }) => length)) }
 }
 
 /**

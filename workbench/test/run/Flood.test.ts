@@ -6,6 +6,7 @@ import type { Journal } from "../../record/Journal.ts"
 import * as Flood from "../../run/Flood.ts"
 import * as JudgedTest from "../../run/JudgedTest.ts"
 import { programNamed } from "../support/nodes/programs.ts"
+import { explain } from "../support/explain/mistakes.ts"
 
 const traffic = (gapMillis: number, fields: (id: number) => object, src = "n0"): Journal =>
   Array.from({ length: 2000 }, (_, id) => ({
@@ -44,6 +45,38 @@ describe("a flood", () => {
       const { record } = yield* JudgedTest.run({ program }, { workload: "broadcast", nodeCount: 2 })
       assert.strictEqual(record.stopped?.name, "endless-messages")
       assert.isBelow(record.journal.length / 2, 10_000)
+    })
+  )
+})
+
+describe("nodes that poll without a pause", () => {
+  const short = { nodeCount: 2, concurrency: 6, rate: 200, timeLimit: "400 millis", recovery: "100 millis" } as const
+
+  it.effect.each([
+    { way: "store", settings: {} },
+    { way: "store", settings: { network: "ideal" } },
+    { way: "store", settings: { changePoints: [] } },
+    { way: "peer", settings: {} },
+    { way: "total", settings: {} }
+  ] as const)("are valid if they make progress: $way, $settings", ({ settings, way }) =>
+    Effect.gen(function* () {
+      const nodes = { program: programNamed("polls-without-pause"), args: [way] }
+      const { record, result } = yield* JudgedTest.run(nodes, { workload: "g-counter", ...short, ...settings })
+      assert.deepStrictEqual([result.valid, result.anomalies], [true, []])
+      assert.isAbove(record.journal.length / 2, 4000, "the nodes have polled")
+    })
+  )
+
+  it.effect.each([
+    { mistake: "never-unlocks", workload: "g-counter", sent: "cas", stalled: 3 },
+    { mistake: "ignores-acknowledgements", workload: "broadcast", sent: "tell", stalled: undefined }
+  ] as const)("are stopped if they get nowhere, and their request is blamed: $mistake", (wrong) =>
+    Effect.gen(function* () {
+      const settings = { nodeCount: 2, concurrency: 2, timeLimit: "10 seconds" } as const
+      const { all, record } = yield* explain(wrong.mistake, wrong.workload, settings)
+      assert.strictEqual(Object(all[0]!.finding).stalled, wrong.stalled)
+      assert.containSubset(all[0], { name: "endless-messages", cause: { body: { type: wrong.sent } } })
+      assert.isBelow(record.journal.length / 2, 25_000)
     })
   )
 })

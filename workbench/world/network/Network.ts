@@ -83,6 +83,9 @@ export interface Network {
   /** The mean latency of messages between servers from now on, in milliseconds. */
   latencyMillis: number
 
+  /** Draws the least latency of a message between servers. Once it is set, no `order` chooses their delivery. */
+  paceNanos?: () => number
+
   /** Affects chosen links and messages, in addition to {@link drop} and the random {@link faults}. */
   interference?: Interference
 
@@ -151,7 +154,8 @@ export const make = (
     maelstrom: (message, delayNanos) => {
       const { dest, src } = message
       const inbox = getOrInsert(inboxes, dest, () => makeInbox(timeline, drops))
-      const isInTransit = transitNanos !== undefined && network.latencyMillis === 0 && !isClient(src) && !isClient(dest)
+      const isInstant = network.latencyMillis === 0 && network.paceNanos === undefined
+      const isInTransit = transitNanos !== undefined && isInstant && !isClient(src) && !isClient(dest)
       inbox(message, delayNanos, isInTransit ? transitNanos() : 0, () => deliver(message))
     },
     tcp: (message, delayNanos) => {
@@ -187,8 +191,8 @@ export const make = (
         message.loss = { by: "chance", nanos: timeline.nowNanos() }
       }
       for (const millis of fate) {
-        if (order === undefined) {
-          carry(message, millis * 1_000_000)
+        if (order === undefined || network.paceNanos !== undefined) {
+          carry(message, Math.max(millis * 1_000_000, network.paceNanos?.() ?? 0))
         } else {
           const isOfCall = body.msg_id !== undefined || body.in_reply_to !== undefined
           order.carry(message, () => drops(message) || deliver(message), isOfCall)
