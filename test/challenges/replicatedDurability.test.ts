@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Duration, Effect, Layer } from "effect"
-import * as log from "../../src/challenges/5-log/further/replicated.ts"
+import * as log from "../../src/challenges/5-log/alternatives/replicated.ts"
 import * as registers from "../../src/challenges/6-transactions/replicated.ts"
 import { Kafka, Txn } from "../../src/protocol/WorkloadCalls.ts"
 import { clockAhead } from "../support/services/clockAhead.ts"

@@ -4,9 +4,9 @@ import { official } from "../Official.ts"
 import * as Guarantees from "../Guarantees.ts"
 import * as counter from "./counter.ts"
 import * as simple from "./simple.ts"
-import * as sequential from "./published/sequential.ts"
-import * as snowflake from "./published/snowflake.ts"
-import * as uuid from "./published/uuid.ts"
+import * as sequential from "./other-authors/sequential.ts"
+import * as snowflake from "./other-authors/snowflake.ts"
+import * as uuid from "./other-authors/uuid.ts"
 
 const independent: Guarantees.Guarantees = { ...Guarantees.upToDate(), survivesCrash: true }
 

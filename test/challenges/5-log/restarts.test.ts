@@ -1,7 +1,7 @@
 /** A node that restarts without a disk recovers its logs from its peers. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as replicated from "../../../src/challenges/5-log/further/replicated.ts"
+import * as replicated from "../../../src/challenges/5-log/alternatives/replicated.ts"
 import * as leaderless from "../../../src/challenges/5-log/leaderless.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import { isError } from "../../support/services/replies.ts"

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Fiber, Layer } from "effect"
-import * as totalOrder from "../../../src/challenges/6-transactions/further/totalOrder.ts"
+import * as totalOrder from "../../../src/challenges/6-transactions/alternatives/totalOrder.ts"
 import * as datomic from "../../../src/challenges/append/datomic.ts"
 import { Reconnections } from "../../../src/services/kv/Store.ts"
 import type { TestBody, TestPeer } from "../../../src/services/transport/Transport.ts"

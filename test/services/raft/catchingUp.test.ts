@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Layer } from "effect"
-import * as log from "../../../src/challenges/5-log/further/raft.ts"
+import * as log from "../../../src/challenges/5-log/alternatives/raft.ts"
 import * as linKv from "../../../src/challenges/lin-kv/raft.ts"
 import { Node } from "../../../src/services/Node.ts"
 import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"

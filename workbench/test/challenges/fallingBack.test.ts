@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Layer, Random, type Schema } from "effect"
 import { challenge5b } from "../../../src/challenges/5-log/challenge.ts"
-import * as totalOrder from "../../../src/challenges/6-transactions/further/totalOrder.ts"
+import * as totalOrder from "../../../src/challenges/6-transactions/alternatives/totalOrder.ts"
 import { KeyDoesNotExist, PreconditionFailed, type RpcError, Timeout } from "../../../src/protocol/RpcError.ts"
 import { Kafka, Txn } from "../../../src/protocol/WorkloadCalls.ts"
 import { fromStore, LinKv } from "../../../src/services/kv/Kv.ts"

@@ -1,4 +1,4 @@
-import * as replicated from "../../../../src/challenges/5-log/further/replicated.ts"
+import * as replicated from "../../../../src/challenges/5-log/alternatives/replicated.ts"
 import * as sharded from "../../../../src/challenges/5-log/sharded.ts"
 import { keyOf } from "./keyOf.ts"
 

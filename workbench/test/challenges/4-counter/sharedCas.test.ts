@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { layer } from "../../../../src/challenges/4-counter/published/sharedCas.ts"
+import { layer } from "../../../../src/challenges/4-counter/other-authors/sharedCas.ts"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import type { Settings } from "../../../run/TestOptions.ts"
 import { calls } from "../../../record/History.ts"

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { layer } from "../../../../src/challenges/5-log/published/primary.ts"
+import { layer } from "../../../../src/challenges/5-log/other-authors/primary.ts"
 import { LinKv, SeqKv } from "../../../../src/services/kv/Kv.ts"
 import type { Settings } from "../../../run/TestOptions.ts"
 import { crashes, run } from "../../support/challenges/runs.ts"

@@ -1,6 +1,6 @@
 /** Logs that lose records, or mix them up. */
 import { Effect, Layer, type Schema } from "effect"
-import * as replicated from "../../../../../src/challenges/5-log/further/replicated.ts"
+import * as replicated from "../../../../../src/challenges/5-log/alternatives/replicated.ts"
 import type { Offsets } from "../../../../../src/protocol/WorkloadCalls.ts"
 import { Durability } from "../../../../../src/services/storage/Storage.ts"
 import * as Correct from "../../reference/kafka.ts"

@@ -1,6 +1,6 @@
 /** Nodes whose ids are duplicated or missing. */
 import { Clock, Effect, Layer, Random } from "effect"
-import * as snowflake from "../../../../../src/challenges/2-unique-ids/published/snowflake.ts"
+import * as snowflake from "../../../../../src/challenges/2-unique-ids/other-authors/snowflake.ts"
 import { TemporarilyUnavailable } from "../../../../../src/protocol/RpcError.ts"
 import { UniqueIds } from "../../../../../src/protocol/WorkloadCalls.ts"
 import { LinTso } from "../../../../../src/services/kv/LinTso.ts"

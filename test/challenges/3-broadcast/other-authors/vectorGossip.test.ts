@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { layer } from "../../../../src/challenges/3-broadcast/published/vectorGossip.ts"
+import { layer } from "../../../../src/challenges/3-broadcast/other-authors/vectorGossip.ts"
 import * as TestNode from "../../../support/services/TestNode.ts"
 
 describe("gossip by vector clocks", () => {

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
-import { layer } from "../../../../src/challenges/2-unique-ids/published/sequential.ts"
+import { layer } from "../../../../src/challenges/2-unique-ids/other-authors/sequential.ts"
 import * as TestNode from "../../../support/services/TestNode.ts"
 import * as TestStore from "../../../support/services/TestStore.ts"
 import type { TestPeer } from "../../../../src/services/transport/Transport.ts"

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as primary from "../../../../src/challenges/5-log/published/primary.ts"
+import * as primary from "../../../../src/challenges/5-log/other-authors/primary.ts"
 import { Kafka } from "../../../../src/protocol/WorkloadCalls.ts"
 import { LinKv } from "../../../../src/services/kv/Kv.ts"
 import type { TestPeer } from "../../../../src/services/transport/Transport.ts"

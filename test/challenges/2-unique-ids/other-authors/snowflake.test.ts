@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Schema } from "effect"
 import { TestClock } from "effect/testing"
-import { epochMillis, layer } from "../../../../src/challenges/2-unique-ids/published/snowflake.ts"
+import { epochMillis, layer } from "../../../../src/challenges/2-unique-ids/other-authors/snowflake.ts"
 import * as TestNode from "../../../support/services/TestNode.ts"
 
 const nodeIds = Array.from({ length: 5 }, (_, i) => `n${i}`)

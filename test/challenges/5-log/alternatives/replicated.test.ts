@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
-import { layer } from "../../../../src/challenges/5-log/further/replicated.ts"
+import { layer } from "../../../../src/challenges/5-log/alternatives/replicated.ts"
 import type { TestBody } from "../../../../src/services/transport/Transport.ts"
 import { askWithTime } from "../../../support/services/askWithTime.ts"
 import { isError } from "../../../support/services/replies.ts"

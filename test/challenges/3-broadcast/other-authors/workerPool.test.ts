@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { layer } from "../../../../src/challenges/3-broadcast/published/workerPool.ts"
+import { layer } from "../../../../src/challenges/3-broadcast/other-authors/workerPool.ts"
 import { Broadcast } from "../../../../src/protocol/WorkloadCalls.ts"
 import { pass } from "../../../support/services/settle.ts"
 import { read, startInLine } from "../../../support/challenges/3-broadcast/line.ts"

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { layer } from "../../../../src/challenges/4-counter/further/broadcastCas.ts"
+import { layer } from "../../../../src/challenges/4-counter/alternatives/broadcastCas.ts"
 import { Counter } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { layer } from "../../../../src/challenges/5-log/published/readReplicas.ts"
+import { layer } from "../../../../src/challenges/5-log/other-authors/readReplicas.ts"
 import { Kafka } from "../../../../src/protocol/index.ts"
 import { pass } from "../../../support/services/settle.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"

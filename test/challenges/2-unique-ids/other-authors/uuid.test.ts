@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Random } from "effect"
-import { layer } from "../../../../src/challenges/2-unique-ids/published/uuid.ts"
+import { layer } from "../../../../src/challenges/2-unique-ids/other-authors/uuid.ts"
 import { UniqueIds } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as TestNode from "../../../support/services/TestNode.ts"
 

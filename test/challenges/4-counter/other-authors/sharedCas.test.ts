@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as sharedCas from "../../../../src/challenges/4-counter/published/sharedCas.ts"
+import * as sharedCas from "../../../../src/challenges/4-counter/other-authors/sharedCas.ts"
 import { Counter } from "../../../../src/protocol/WorkloadCalls.ts"
 import { isError } from "../../../support/services/replies.ts"
 import { pass, withTime } from "../../../support/services/settle.ts"

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Layer } from "effect"
-import { layer } from "../../../../src/challenges/6-transactions/further/totalOrder.ts"
+import { layer } from "../../../../src/challenges/6-transactions/alternatives/totalOrder.ts"
 import { Reconnections } from "../../../../src/services/kv/Store.ts"
 import type { TestPeer } from "../../../../src/services/transport/Transport.ts"
 import { withTime } from "../../../support/services/settle.ts"

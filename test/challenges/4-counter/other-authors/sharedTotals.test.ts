@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { layer } from "../../../../src/challenges/4-counter/published/sharedTotals.ts"
+import { layer } from "../../../../src/challenges/4-counter/other-authors/sharedTotals.ts"
 import { Counter } from "../../../../src/protocol/index.ts"
 import type { TestPeer } from "../../../../src/services/transport/Transport.ts"
 import { pass } from "../../../support/services/settle.ts"
