@@ -21,7 +21,7 @@ export interface Strategy extends Guarantees {
   /** The consistency models that the strategy guarantees, if they are stronger than the challenge's. */
   readonly consistencyModels?: ReadonlyArray<ConsistencyModel>
   /** Whether the strategy keeps the flaws of another author's design. If it is invalid, `compare` still succeeds. */
-  readonly isPublished?: true
+  readonly keepsFlaws?: true
   /** The flags that replace this strategy, if it is one of {@link Challenge.formerStrategies}. */
   readonly replacement?: string
   /** Set if the strategy's name ends with a number, as in `hub-300`. A user may give any other positive integer. */

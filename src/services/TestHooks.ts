@@ -2,7 +2,7 @@
 import { Cause, Context, Effect } from "effect"
 import type { Message } from "../protocol/Message.ts"
 
-export interface Supervisor {
+export interface TestHooks {
   /** Receives a defect that the node survives. `message` is the message whose handler has died. */
   onFailure(cause: Cause.Cause<unknown>, message?: Message): Effect.Effect<void>
 
@@ -13,11 +13,11 @@ export interface Supervisor {
   readonly endOfGrace: Effect.Effect<void>
 }
 
-/** The node's supervisor. `TestNode` provides one; the default ignores failures and never cuts a shutdown short. */
-export const Supervisor = Context.Reference<Supervisor>("glomers/services/Supervisor", {
+/** `TestNode` provides these hooks. The default ignores failures, and never cuts a shutdown short. */
+export const TestHooks = Context.Reference<TestHooks>("glomers/services/TestHooks", {
   defaultValue: () => ({ onFailure: () => Effect.void, onHalt: () => Effect.void, endOfGrace: Effect.never })
 })
 
-/** Passes a defect to the supervisor. An expected error, such as a timeout, is not passed on. */
+/** Passes a defect to the test's hooks. An expected error, such as a timeout, is not passed on. */
 export const reportDefect = (cause: Cause.Cause<unknown>, message?: Message): Effect.Effect<void> =>
-  Cause.hasDies(cause) ? Supervisor.use((supervisor) => supervisor.onFailure(cause, message)) : Effect.void
+  Cause.hasDies(cause) ? TestHooks.use((hooks) => hooks.onFailure(cause, message)) : Effect.void

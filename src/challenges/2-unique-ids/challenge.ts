@@ -35,6 +35,6 @@ export const challenge2: Challenge = {
       ...byClock
     },
     sequential: { summary: "0, 1, 2, … by compare-and-set on lin-kv", layer: sequential.layer, ...Guarantees.racing },
-    uuid: { summary: "random UUIDs, no messages", layer: uuid.layer, ...independent, isPublished: true }
+    uuid: { summary: "random UUIDs, no messages", layer: uuid.layer, ...independent, keepsFlaws: true }
   }
 }

@@ -19,7 +19,7 @@ export const keep = (server: Server, message: AppendEntries): void => {
   }
   const others = current(server).filter(({ previous }) => previous.index !== message.previous.index)
   const characters = others.reduce((sum, other) => sum + other.characters, 0)
-  if (others.length < settings.maxItems && !settings.limits.isReached("raftWindowCharacters", characters)) {
+  if (others.length < settings.maxItems && !settings.limits.markIfReached("raftWindowCharacters", characters)) {
     server.early = [...others, { ...message, characters: RaftLog.charactersOf(message.entries) }]
   }
 }

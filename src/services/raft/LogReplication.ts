@@ -70,8 +70,8 @@ const sendEntries = (server: Server, leader: Leader, peer: NodeId, progress: Pro
 
 /** Whether so many entries or characters are in flight to a peer that the leader must wait for its responses. */
 const isFarAhead = ({ settings }: Server, { inFlightCharacters, match, next }: Progress.Progress): boolean =>
-  settings.limits.isReached("raftMessagesAhead", (next - match - 1) / settings.maxItems) ||
-  settings.limits.isReached("raftWindowCharacters", inFlightCharacters)
+  settings.limits.markIfReached("raftMessagesAhead", (next - match - 1) / settings.maxItems) ||
+  settings.limits.markIfReached("raftWindowCharacters", inFlightCharacters)
 
 export const onAppended = (server: Server, from: NodeId, response: RaftMessage.Of<"Appended">): void => {
   const { index, isRefused, previous, round } = response

@@ -83,7 +83,7 @@ const onArrived = ({ outgoing }: Server, sent: number): void => {
 }
 
 const isWindowFull = ({ outgoing, settings }: Server): boolean =>
-  settings.limits.isReached("raftWindowCharacters", outgoing.sent - outgoing.arrived)
+  settings.limits.markIfReached("raftWindowCharacters", outgoing.sent - outgoing.arrived)
 
 const queueFirst = ({ outgoing }: Server, numbers: ReadonlyArray<number>): void => {
   outgoing.queued = new Set([...numbers, ...outgoing.queued])
@@ -136,7 +136,7 @@ export const onInquire = (server: Server, from: NodeId, inquiry: RaftMessage.Of<
     return
   }
   const uncommitted = [...role.unapplied.values()].filter(({ request }) => request.node === node)
-  if (settings.limits.isReached("raftWindowCharacters", RaftLog.charactersOf(uncommitted))) {
+  if (settings.limits.markIfReached("raftWindowCharacters", RaftLog.charactersOf(uncommitted))) {
     return
   }
   const isMissing = (number: number) => {

@@ -13,8 +13,8 @@ import { Context, Function } from "effect"
 
 export type NodeLimits<Own extends string = never> = { readonly [Name in LimitName | Own]: number } & {
   /** Whether `amount` has reached the named limit. If so, it reports that to `onReached`, see {@link makeLimits}. */
-  isReached(limit: LimitName | Own, amount: number): boolean
-  /** Reports to `onReached` that a limit was reached. For limits that are enforced without `isReached`. */
+  markIfReached(limit: LimitName | Own, amount: number): boolean
+  /** Reports to `onReached` that a limit was reached. For limits that are enforced without `markIfReached`. */
   reached(limit: LimitName | Own): void
   /** Returns these limits together with a solution's `own` limits. The changes that a test has made apply to both. */
   including<Name extends string>(own: Readonly<Record<Name, number>>): NodeLimits<Name>
@@ -119,7 +119,7 @@ export const makeLimits = (
       ...all,
       including,
       reached: onReached,
-      isReached: (limit, amount) => {
+      markIfReached: (limit, amount) => {
         if (amount < all[limit]) {
           return false
         }

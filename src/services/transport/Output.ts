@@ -60,7 +60,8 @@ export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.
   /** For each request, the value that `written` will have when the request's last transmission has left the queue. */
   const leavesAt = new WeakMap<Message, number>()
   const waiting = () => queued.current - written.current
-  const isOverfull = () => !room.isOpen() && (unencoded.items > 0 || limits.isReached("overfullCharacters", waiting()))
+  const isOverfull = () =>
+    !room.isOpen() && (unencoded.items > 0 || limits.markIfReached("overfullCharacters", waiting()))
 
   const pass = (text: string): Effect.Effect<string> => {
     written.current += text.length
@@ -99,7 +100,7 @@ export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.
   const enqueue = (line: string): void => {
     if (Queue.offerUnsafe(queue, line)) {
       queued.current += line.length
-      if (limits.isReached("outputCharacters", waiting())) {
+      if (limits.markIfReached("outputCharacters", waiting())) {
         room.closeUnsafe()
       }
     }

@@ -32,4 +32,4 @@ export const byName: { readonly [subject: string]: Hints } = {
 
 /** Whether a strategy's messages are bounded by size, so it gets by on slow links. Only then is its work checked. */
 export const isFrugal = (subject: Subject): boolean =>
-  !(of(subject).hasUnboundedMessages || of(subject).races || subject.strategy.isPublished)
+  !(of(subject).hasUnboundedMessages || of(subject).races || subject.strategy.keepsFlaws)

@@ -22,9 +22,9 @@ export class Meter {
     const limits = makeLimits(sizes, (limit) => this.reached.set(limit, (this.reached.get(limit) ?? 0) + 1))
     this.limits = {
       ...limits,
-      isReached: (limit, amount) => {
+      markIfReached: (limit, amount) => {
         this.waiting = limit === "outputCharacters" ? Math.max(this.waiting, amount) : this.waiting
-        return limits.isReached(limit, amount)
+        return limits.markIfReached(limit, amount)
       }
     }
   }

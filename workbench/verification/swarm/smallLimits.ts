@@ -21,7 +21,7 @@ export const allLimits = {
   chainRecords: SegmentChains.format.chainRecords
 }
 
-type LimitName = Exclude<keyof typeof allLimits, "including" | "isReached" | "reached"> | "chainCharacters"
+type LimitName = Exclude<keyof typeof allLimits, "including" | "markIfReached" | "reached"> | "chainCharacters"
 export type Sizes = { readonly [Name in LimitName]: number }
 
 /**

@@ -85,7 +85,7 @@ const makeAppend = Effect.fnUntraced(function* (shared: Replicated.Shared<OwnedT
     const gap = (yield* shared.restarts) * limits.unconfirmedRecords
     return yield* shared.modifyOrFail((state, log) => {
       const [offset, item] = OwnedTopics.append(state, log, send, gap)
-      return Option.isSome(item) && canLoseRecords && limits.isReached("unconfirmedRecords", log.unconfirmed)
+      return Option.isSome(item) && canLoseRecords && limits.markIfReached("unconfirmedRecords", log.unconfirmed)
         ? Result.fail(new TemporarilyUnavailable({ text: `no peer has the last ${limits.unconfirmedRecords} records` }))
         : Result.succeed([{ offset }, item])
     })

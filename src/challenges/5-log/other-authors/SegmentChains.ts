@@ -95,7 +95,7 @@ type Segment = typeof Segment.Type
 type Stored = Segment[number]
 
 const isFull = (limits: NodeLimits<keyof typeof format>, segment: Segment): boolean =>
-  limits.isReached("chainRecords", segment.length) || isLongerThan(segment, limits.chainCharacters)
+  limits.markIfReached("chainRecords", segment.length) || isLongerThan(segment, limits.chainCharacters)
 
 const orEmpty = Option.getOrElse((): Segment => [])
 

@@ -31,7 +31,7 @@ const handlers: Layer.Layer<never, never, RpcServer | SegmentChains | StoredComm
           ([key, from]) =>
             Effect.map(logs.read(key, from, limits.pollRecordsPerLog), (records) => [key, records] as const),
           {
-            concurrency: limits.isReached("callsOfRequest", Object.keys(offsets).length)
+            concurrency: limits.markIfReached("callsOfRequest", Object.keys(offsets).length)
               ? limits.callsOfRequest
               : "unbounded"
           }

@@ -51,7 +51,7 @@ export const append = (root: Root, batch: Batch): Root => ({ ...root, batches: [
 
 /** Whether the root is so large that batches must move to a page. Every compare-and-set carries the root twice. */
 export const isOverfull = (limits: Limits, { batches }: Root): boolean =>
-  limits.isReached("rootBatches", batches.length - 1) || isLong(limits, batches)
+  limits.markIfReached("rootBatches", batches.length - 1) || isLong(limits, batches)
 
 /**
  * Moves the oldest batches of a root to a new page called `name`: half of them, or all if they are long. The new page
@@ -77,7 +77,7 @@ export const checkpoint = (
 const countInPages = (root: Root): number => root.pages.at(-1)?.until ?? 0
 
 const isFull = (limits: Limits, page: Page): boolean =>
-  limits.isReached("pageEntries", Math.max(page.names.length, page.writes.length)) || isLong(limits, page)
+  limits.markIfReached("pageEntries", Math.max(page.names.length, page.writes.length)) || isLong(limits, page)
 
 const isLong = (limits: Limits, content: Page | Root["batches"]): boolean => {
   const isTooLong = isLongerThan(content, limits.pageCharacters)

@@ -39,7 +39,7 @@ export const onWanted = (replica: Replica, count: number): void => {
  */
 export const chooseTarget = (replica: Replica, targets: ReadonlyArray<Peer>): Peer | undefined => {
   const { confirmation, settings } = replica
-  const isAsking = settings.wantsConfirmation || settings.limits.isReached("unconfirmedItems", unconfirmed(replica))
+  const isAsking = settings.wantsConfirmation || settings.limits.markIfReached("unconfirmedItems", unconfirmed(replica))
   return isAsking && targets.length > 0
     ? (targets.find(({ id }) => id === confirmation.confirmer) ?? oneOf(replica, targets))
     : undefined

@@ -171,14 +171,14 @@ export const add = (
   }
   const isEarly = first > log.count
   if (isEarly) {
-    if (limits.isReached("retainedCharacters", log.earlyCharacters)) {
+    if (limits.markIfReached("retainedCharacters", log.earlyCharacters)) {
       return [log.count, []]
     }
     log.earlyCharacters += estimateLength(items)
   }
   for (const [index, item] of items.entries()) {
     const seq = first + index
-    if (seq >= log.count && !(isEarly && limits.isReached("earlyItems", seq - log.count))) {
+    if (seq >= log.count && !(isEarly && limits.markIfReached("earlyItems", seq - log.count))) {
       log.items[seq - log.start] = isReadable(item) ? item : tombstone(nameOf(log), seq)
     }
   }
@@ -262,7 +262,7 @@ export const currentView = (logs: Logs): View => (logs.view ??= viewOf(logs, all
 export const reportView = (logs: Logs, limits: NodeLimits): View => {
   const view = currentView(logs)
   if (logs.reported[0] !== view) {
-    const isFull = limits.isReached("keptViews", logs.reported.length)
+    const isFull = limits.markIfReached("keptViews", logs.reported.length)
     logs.reported = [view, ...(isFull ? logs.reported.slice(0, -1) : logs.reported)]
   }
   return view

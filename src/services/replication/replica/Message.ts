@@ -180,7 +180,7 @@ export const encodeBrief = (own: Logs.Log, runs: ReadonlyArray<Run>): Gossip | u
 
 /** Whether pushes are abbreviated, because the cluster is so large that counts and causes would be most of a push. */
 export const abbreviates = ({ peers, settings }: Common): boolean =>
-  settings.limits.isReached("abbreviatedPeers", peers.size)
+  settings.limits.markIfReached("abbreviatedPeers", peers.size)
 
 const hasCauses = (runs: ReadonlyArray<Run>): boolean => runs.some(([, , items]) => items.some(PackedCauses.hasCauses))
 
@@ -217,7 +217,7 @@ export const batchesOf = (
       budget = left
       if (first < end) {
         batches.push(runs)
-        if (batches.length === maxBatches || limits.isReached("gossipParts", batches.length)) {
+        if (batches.length === maxBatches || limits.markIfReached("gossipParts", batches.length)) {
           return batches
         }
         runs = []

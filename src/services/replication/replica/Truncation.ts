@@ -61,11 +61,11 @@ const truncate = (logs: Logs.Logs, peers: ReadonlyArray<Peer>): void => {
  */
 export const limit = ({ now, settings: { hasSnapshots, limits }, truncation }: Replica, log: Logs.Log): void => {
   const isServing = now - truncation.servedAt < limits.snapshotMillis
-  if (hasSnapshots && !isServing && limits.isReached("retainedItems", log.count - log.start - 1)) {
+  if (hasSnapshots && !isServing && limits.markIfReached("retainedItems", log.count - log.start - 1)) {
     Logs.drop(log, log.count - Math.floor(limits.retainedItems / 2))
   }
   const allowance = isServing ? truncation.snapshotCharacters : 0
-  if (hasSnapshots && limits.isReached("retainedCharacters", log.characters - allowance)) {
+  if (hasSnapshots && limits.markIfReached("retainedCharacters", log.characters - allowance)) {
     Logs.shorten(log, limits.retainedCharacters / 2)
   }
 }

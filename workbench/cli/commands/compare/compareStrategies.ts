@@ -44,8 +44,8 @@ export const compareStrategies = Effect.fn("compareStrategies")(function* (input
     const image = svg(title, measurements, published, plan.limits)
     yield* Effect.mapError(fileSystem.writeFileString(input.out.value, image), CannotRun.because)
   }
-  const published = new Set(plan.contestants.filter(({ isPublished }) => isPublished).map(({ name }) => name))
-  return yield* measurements.every(({ strategy, verdict }) => Measurement.isCorrect(verdict) || published.has(strategy))
+  const flawed = new Set(plan.contestants.filter(({ keepsFlaws }) => keepsFlaws).map(({ name }) => name))
+  return yield* measurements.every(({ strategy, verdict }) => Measurement.isCorrect(verdict) || flawed.has(strategy))
     ? Effect.void
     : new Invalid()
 })
@@ -148,7 +148,7 @@ export const makePlan = Effect.fn("ComparisonPlan.make")(function* ({ flags, id,
     const options = { ...usual.options, ...(models && { consistencyModels: models }) }
     // Several challenges have different limits, so none of them decides the verdict.
     const plan: TestPlan = { ...usual, challenge: id, options, limits: chosen.length === 1 ? usual.limits : null }
-    return { name, plan, isPublished: strategy?.isPublished === true }
+    return { name, plan, keepsFlaws: strategy?.keepsFlaws === true }
   })
   const official = Record.keys(testFlags).every((name) => !isGiven(flags[name]))
   return {

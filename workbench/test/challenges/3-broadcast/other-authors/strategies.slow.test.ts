@@ -25,7 +25,7 @@ const efficient = {
 } as const
 
 const { strategies } = challenge3b
-const published = Object.entries(strategies).filter(([, { isPublished }]) => isPublished)
+const published = Object.entries(strategies).filter(([, { keepsFlaws }]) => keepsFlaws)
 
 describe("a published design", () => {
   for (const [name, strategy] of published) {
