@@ -9,8 +9,11 @@ import type { AnyWorkload } from "../workloads/Workload.ts"
 import { isAimed } from "../world/faults/Targets.ts"
 import type { TestOptions } from "./TestOptions.ts"
 
-export const isOne = ({ needsLeader }: Pick<AnyWorkload, "needsLeader">, { nemesisTargets }: TestOptions): boolean =>
-  needsLeader === true && isAimed({ targets: nemesisTargets })
+/** Whether a run aims its faults by the messages of nodes that need a leader. */
+export const isAimedAtLeader = (
+  { needsLeader }: Pick<AnyWorkload, "needsLeader">,
+  { nemesisTargets }: TestOptions
+): boolean => needsLeader === true && isAimed({ targets: nemesisTargets })
 
 /** The functions that need not succeed. A cas that found another value, or no key, was executed too. */
 export const neverSucceeds = (history: History): ReadonlyArray<string> =>

@@ -63,7 +63,7 @@ export const judgeBy = <Results extends CheckerResults>(
   record: TestRecord,
   { isNetworkKnown = true, limits, net, strict = false }: Options = {}
 ): TestResult<Results> => {
-  const isAimed = AimedRuns.isOne(workload, options)
+  const isAimed = AimedRuns.isAimedAtLeader(workload, options)
   const demanded = isAimed ? { ...workload, neverSucceeds: AimedRuns.neverSucceeds(record.history) } : workload
   const { anomalies, results: checked, validity, warnings: ofHistory } = composite(demanded)(record.history, options)
   const specific = [

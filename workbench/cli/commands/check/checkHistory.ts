@@ -12,7 +12,7 @@ import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
 import type { Input } from "../../command-flags/CommonFlags.ts"
 import { nodeNames } from "../../command-flags/nodeNames.ts"
-import * as WithoutEffect from "../../output/WithoutEffect.ts"
+import * as IgnoredFlags from "../../output/IgnoredFlags.ts"
 import { judgeStored } from "../../inspecting/judgeStored.ts"
 import { openRun } from "../../inspecting/openRun.ts"
 import { remark } from "../../output/Output.ts"
@@ -27,7 +27,7 @@ export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<ty
   })
   const { assumed, key, lacking = "does not say with which flags it was run" } = settings
   yield* requireNoEndedNode(run)
-  yield* WithoutEffect.ofCheck({ ...report, hasLimits, areNodesUnknown: options.areNodesUnknown === true })
+  yield* IgnoredFlags.ofCheck({ ...report, hasLimits, areNodesUnknown: options.areNodesUnknown === true })
   // With other flags, a different verdict is expected.
   const hasOtherFlags = Option.isSome(input.consistencyModels) || Option.isSome(input.availability)
   yield* remark([

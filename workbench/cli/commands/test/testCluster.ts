@@ -5,7 +5,7 @@ import * as NatsCluster from "../../../nats/NatsCluster.ts"
 import * as Settings from "../../../nats/Settings.ts"
 import type { ClusterNodes, TestPlan } from "../../../plan/TestPlan.ts"
 import * as NatsFlags from "../../command-flags/NatsFlags.ts"
-import * as WithoutEffect from "../../output/WithoutEffect.ts"
+import * as IgnoredFlags from "../../output/IgnoredFlags.ts"
 import { excluding, nameOf } from "../../../plan/test-flags/TestFlags.ts"
 import { type CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
 import { planFor, type Request } from "../../../plan/TestRequest.ts"
@@ -16,7 +16,7 @@ import { findStrategy } from "../../../../src/challenges/Challenge.ts"
 /** Runs the tests of a command line and prints the results. Fails with `Invalid` if any run is not valid. */
 export const testHereOrOnCluster = Effect.fn("glomers.test")(function* (input: TestInput) {
   if (Option.isNone(input.transport) && Option.isNone(input.cluster)) {
-    return yield* runTests(input, { plan: (request) => Effect.tap(plans(request), WithoutEffect.ofTest) })
+    return yield* runTests(input, { plan: (request) => Effect.tap(plans(request), IgnoredFlags.ofTest) })
   }
   const cluster = Option.getOrElse(input.cluster, () => NatsFlags.usualCluster)
   const address = yield* NatsFlags.orUsual(input.transport)
@@ -30,7 +30,7 @@ export const testHereOrOnCluster = Effect.fn("glomers.test")(function* (input: T
     return [yield* plan(input, challenge, { server, cluster, record })]
   })
   return yield* Effect.provide(
-    runTests(input, { plan: (request) => Effect.tap(planned(request), WithoutEffect.ofTest) }),
+    runTests(input, { plan: (request) => Effect.tap(planned(request), IgnoredFlags.ofTest) }),
     NatsFlags.layer(address, input.login)
   )
 })
