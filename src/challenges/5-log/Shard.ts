@@ -54,7 +54,8 @@ export const ofPeer = Effect.fnUntraced(function* (
     const minLength = yield* Ref.get(seenLength)
     const result = yield* fallBack.request(viaPeer(minLength), viaStore)
     const { length = minLength } = result
-    // The result covers all that was seen before the request, even if the store has lost segments and it is shorter.
+    // A read has caught up to `minLength`, and an append was at the log's end. So the result covers all that was seen
+    // before the request. It is shorter only than `toTheEnd`, or if the store has lost segments.
     yield* Ref.update(seenLength, (seen) => (seen === minLength ? length : Math.max(seen, length)))
     return result
   })
@@ -87,16 +88,16 @@ const fromLog = (log: StoredLog, limits: NodeLimits, minLength: number): Shard =
     Effect.map(log.read(minLength), ({ length, topics }) => ({ offsets: Topics.committed(topics, keys), length }))
 })
 
-const Segments = Schema.optionalKey(Offset)
+const SegmentCount = Schema.optionalKey(Offset)
 
-const Forward = Rpc.make("forward_send", { request: { record: Send }, reply: { offset: Offset, length: Segments } })
+const Forward = Rpc.make("forward_send", { request: { record: Send }, reply: { offset: Offset, length: SegmentCount } })
 
 const PollOwn = Rpc.make("poll_own", {
-  request: { offsets: Offsets, minLength: Segments },
-  reply: { ...Kafka.poll.reply.fields, length: Segments }
+  request: { offsets: Offsets, minLength: SegmentCount },
+  reply: { ...Kafka.poll.reply.fields, length: SegmentCount }
 })
 
 const ListOwnCommits = Rpc.make("list_own_commits", {
-  request: { keys: Schema.Array(Schema.String), minLength: Segments },
-  reply: { offsets: Offsets, length: Segments }
+  request: { keys: Schema.Array(Schema.String), minLength: SegmentCount },
+  reply: { offsets: Offsets, length: SegmentCount }
 })

@@ -157,16 +157,34 @@ describe("while the store is silent", () => {
   )
 })
 
-const startWithLimit = (limit: number) => {
+const startWithLimit = (limit: number, nodes = 1) => {
   const store = TestStore.make()
   const peer: TestPeer = (message) =>
     JSON.stringify(message.body.to ?? "").length > limit
       ? Effect.succeed({ type: "error", code: 12, text: "too long" })
       : store.peer(message)
-  return TestCluster.start(layer, { nodes: 1, peers: { "lin-kv": peer } })
+  return TestCluster.start(layer, { nodes, peers: { "lin-kv": peer } })
 }
 
 describe("a store that refuses long values", () => {
+  it.effect("does not keep an owner from finding the records of other nodes", () =>
+    Effect.gen(function* () {
+      const cluster = yield* startWithLimit(500, 2)
+      const key = keyOf("n0", cluster.nodeIds)
+      yield* cluster.cut("n0", "n1")
+      const refuse = Effect.andThen(
+        cluster.node("n0").ask({ type: "send", key, msg: "m".repeat(600) }),
+        Effect.sleep(200)
+      )
+      yield* Effect.forkChild(Effect.forever(refuse))
+      yield* cluster.call("n1", Kafka.send, { key, msg: "A" })
+      yield* withTime(Effect.sleep("2 seconds"))
+      assert.deepStrictEqual(yield* cluster.call("n0", Kafka.poll, { offsets: { [key]: 0 } }), {
+        msgs: { [key]: [[0, "A"]] }
+      })
+    })
+  )
+
   it.effect("fails only the send that is too long by itself", () =>
     Effect.gen(function* () {
       const cluster = yield* startWithLimit(500)
