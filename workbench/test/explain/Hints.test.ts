@@ -24,7 +24,14 @@ const cases: ReadonlyArray<
   readonly [string, WorkloadName, Settings, string, string | undefined, ReadonlyArray<string>]
 > = [
   ["sends-once", "broadcast", { ...cuts, nodeCount: 2 }, "lost", "lost", ["arrived", "unsent", "forgotten"]],
-  ["tells-neighbours", "broadcast", { nodeCount: 5, concurrency: 5 }, "lost", "unsent", ["arrived", "lost", "skipped"]],
+  [
+    "tells-only-neighbours",
+    "broadcast",
+    { nodeCount: 5, concurrency: 5 },
+    "lost",
+    "unsent",
+    ["arrived", "lost", "skipped"]
+  ],
   ["clears-batch-late", "broadcast", slow, "lost", "skipped", ["unsent", "lost"]],
   ["ignores-news", "broadcast", {}, "lost", "arrived", ["lost", "unsent", "unanswered"]],
   ["keeps-values", "broadcast", crashes, "lost", "forgotten", ["unread", "unsent"]],

@@ -299,7 +299,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
 
   it.effect("names no fault in the summary of several seeds, because the failure may not need it", () =>
     Effect.gen(function* () {
-      const { stdout: output } = yield* test("4 mistakes --time-limit 1 --no-shrink --seeds 1..2 -- sends-delta-once")
+      const { stdout: output } = yield* test("4 sends-delta-once --time-limit 1 --no-shrink --seeds 1..2")
       assert.match(output, /final-read-unacceptable.* expected \d+\.\n/)
       assert.notMatch(output, /deaf|cut off/)
     })

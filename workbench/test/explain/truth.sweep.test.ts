@@ -12,7 +12,7 @@ import { conditionOf, explain, type Settings } from "../support/explain/mistakes
 /** Each mistake with the hints that point to it. Any of these nodes also forgets everything in a crash. */
 const mistakes: ReadonlyArray<readonly [string, WorkloadName, ReadonlyArray<string>]> = [
   ["keeps-values", "broadcast", ["unsent"]],
-  ["tells-neighbours", "broadcast", ["unsent", "lost"]],
+  ["tells-only-neighbours", "broadcast", ["unsent", "lost"]],
   ["ignores-news", "broadcast", ["arrived", "lost"]],
   ["sends-once", "broadcast", ["lost"]],
   ["sends-batch-once", "broadcast", ["lost"]],

@@ -31,6 +31,14 @@ const layerOf = (id: string) => {
 const answered = <A, E, R>(call: Effect.Effect<A, E, R>) =>
   Effect.retry(call, Schedule.spaced("20 millis")).pipe(Effect.provideService(Policy.RpcTimeout, Duration.millis(200)))
 
+/** Runs a test with a server of its own, and without the logs of its nodes. */
+const quietly = <A, E, R>(test: Effect.Effect<A, E, R>) =>
+  test.pipe(
+    Effect.scoped,
+    Effect.provide(NatsServer.layerConnected),
+    Effect.provideService(References.MinimumLogLevel, "None")
+  )
+
 describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
   it.live("runs an unchanged challenge, and shows all messages to observers", () =>
     Effect.gen(function* () {
@@ -212,11 +220,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       isCutOff = false
       const outcome = yield* Effect.raceFirst(Fiber.join(node), Effect.as(read("a"), "n0 still answers"))
       assert.match(String(outcome), /the server has lost data that n0 has read or written/)
-    }).pipe(
-      Effect.scoped,
-      Effect.provide(NatsServer.layerConnected),
-      Effect.provideService(References.MinimumLogLevel, "None")
-    )
+    }).pipe(quietly)
   )
 
   it.live("continues from the store's log if a lost revision was used again and overwritten", () =>
@@ -251,11 +255,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
         (yield* poll).msgs["k"]!.map(([, msg]) => msg),
         ["kept", "a", "b", "new"]
       )
-    }).pipe(
-      Effect.scoped,
-      Effect.provide(NatsServer.layerConnected),
-      Effect.provideService(References.MinimumLogLevel, "None")
-    )
+    }).pipe(quietly)
   )
 
   it.live("stores records that together exceed the store's value limit, and refuses a single oversized record", () =>
@@ -281,9 +281,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     }).pipe(
       Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
       Effect.provideService(Policy.WaitTimeout, Duration.minutes(1)),
-      Effect.scoped,
-      Effect.provide(NatsServer.layerConnected),
-      Effect.provideService(References.MinimumLogLevel, "None")
+      quietly
     )
   )
 
@@ -308,9 +306,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     }).pipe(
       Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
       Effect.provideService(Policy.WaitTimeout, Duration.minutes(1)),
-      Effect.scoped,
-      Effect.provide(NatsServer.layerConnected),
-      Effect.provideService(References.MinimumLogLevel, "None")
+      quietly
     )
   )
 
@@ -338,9 +334,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     }).pipe(
       Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
       Effect.provideService(Policy.WaitTimeout, Duration.minutes(1)),
-      Effect.scoped,
-      Effect.provide(NatsServer.layerConnected),
-      Effect.provideService(References.MinimumLogLevel, "None")
+      quietly
     )
   )
 

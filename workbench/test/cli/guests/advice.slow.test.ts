@@ -1,9 +1,8 @@
 /** Programs as people write them, which run as processes: each runs in simulated time too, or is told why not. */
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
 import { ending, runWith } from "../../support/Sources.ts"
-import { Bundle } from "../../support/cli/Bundle.ts"
+import { Bundle, describeProgram } from "../../support/cli/Bundle.ts"
 import { go } from "../../support/cli/Toolchains.ts"
 
 /** Runs `glomers test` on a program in a new folder. */
@@ -26,7 +25,7 @@ const testGo = Effect.fnUntraced(function* (name: string, ...args: ReadonlyArray
 
 const script = (code: string) => `#!/usr/bin/env node\n${code}\n`
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers test", (it) => {
+describeProgram("glomers test", (it) => {
   const withGo = it.effect.skipIf(go === undefined)
 
   withGo("gives a node in WebAssembly a temporary folder", () =>

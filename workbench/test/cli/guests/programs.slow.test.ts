@@ -1,6 +1,5 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, Layer } from "effect"
+import { assert } from "@effect/vitest"
+import { Effect } from "effect"
 import { spawnSync } from "node:child_process"
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -10,7 +9,7 @@ import type { Answer } from "../../../pages/apps/workshop/Answer.ts"
 import * as Markdown from "../../support/docs/Markdown.ts"
 import { browserPath, open } from "../../support/pages/Browser.ts"
 import { fixture } from "../../support/pages/programs.ts"
-import { Bundle } from "../../support/cli/Bundle.ts"
+import { Bundle, describeProgram } from "../../support/cli/Bundle.ts"
 import { temporaryDirectory } from "../../support/cli/Printed.ts"
 import { buildGo, buildRust, go, rust } from "../../support/cli/Toolchains.ts"
 import { programNamed } from "../../support/nodes/programs.ts"
@@ -65,7 +64,7 @@ const programs: ReadonlyArray<Program> = [
 /** A small test, in which the race never shows unless messages are reordered. */
 const small = (nodeCount: number) => ["test", "3b", "--time-limit", "3", "--node-count", String(nodeCount)]
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("a program in", (it) => {
+describeProgram("a program in", (it) => {
   for (const { language, make, missing, process, simulated } of programs) {
     const title = `${language} repeats to the byte, is judged as its processes are, and shows a race that is shrunk and replayed`
     if (typeof missing === "string") {

@@ -1,12 +1,11 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, describe, it, layer } from "@effect/vitest"
-import { Console, Effect, Fiber, FileSystem, Layer, Option, Result, Schema } from "effect"
+import { assert, describe, it } from "@effect/vitest"
+import { Console, Effect, Fiber, FileSystem, Option, Result, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { createServer, type Server } from "node:http"
 import type { AddressInfo } from "node:net"
 import { json } from "node:stream/consumers"
 import * as Otlp from "../../../cli/output/Otlp.ts"
-import { Bundle } from "../../support/cli/Bundle.ts"
+import { describeProgram } from "../../support/cli/Bundle.ts"
 import { run } from "../../support/cli/Process.ts"
 
 const Span = Schema.Struct({
@@ -124,57 +123,54 @@ const test = Effect.fnUntraced(function* (url: string) {
   return yield* run(["test", "4", "--latency", "10", "--time-limit", "12", "--out", out, "--otlp", url])
 })
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
-  "--otlp",
-  (it) => {
-    it.effect("sends a run as one trace that links a client's request to the node's calls to its store", () =>
-      Effect.gen(function* () {
-        const { requests, url } = yield* collector()
-        const { code } = yield* test(url)
-        assert.strictEqual(code, 0)
-        const spans = requests.flatMap(({ resourceSpans }) =>
-          resourceSpans.flatMap(({ resource, scopeSpans }) => {
-            const service = resource.attributes.find(({ key }) => key === "service.name")?.value
-            return scopeSpans.flatMap(({ spans }) => spans.map((span) => ({ span, service })))
-          })
-        )
-        // The spans do not fit into one request.
-        assert.isAbove(spans.length, 3000)
-        assert.strictEqual(new Set(spans.map(({ span }) => span.traceId)).size, 1)
-        const largest = requests.map(({ resourceSpans }) =>
-          resourceSpans.reduce((sum, { scopeSpans }) => sum + scopeSpans[0]!.spans.length, 0)
-        )
-        assert.isAtMost(Math.max(...largest), 2000)
+describeProgram("--otlp", (it) => {
+  it.effect("sends a run as one trace that links a client's request to the node's calls to its store", () =>
+    Effect.gen(function* () {
+      const { requests, url } = yield* collector()
+      const { code } = yield* test(url)
+      assert.strictEqual(code, 0)
+      const spans = requests.flatMap(({ resourceSpans }) =>
+        resourceSpans.flatMap(({ resource, scopeSpans }) => {
+          const service = resource.attributes.find(({ key }) => key === "service.name")?.value
+          return scopeSpans.flatMap(({ spans }) => spans.map((span) => ({ span, service })))
+        })
+      )
+      // The spans do not fit into one request.
+      assert.isAbove(spans.length, 3000)
+      assert.strictEqual(new Set(spans.map(({ span }) => span.traceId)).size, 1)
+      const largest = requests.map(({ resourceSpans }) =>
+        resourceSpans.reduce((sum, { scopeSpans }) => sum + scopeSpans[0]!.spans.length, 0)
+      )
+      assert.isAtMost(Math.max(...largest), 2000)
 
-        const byId = new Map(spans.map((each) => [each.span.spanId, each]))
-        const wayTo = (each: (typeof spans)[number]): ReadonlyArray<string> => {
-          const parent = Option.fromUndefinedOr(byId.get(each.span.parentSpanId ?? ""))
-          const { stringValue } = each.service as { readonly stringValue: string }
-          return [...Option.match(parent, { onNone: () => [], onSome: wayTo }), `${stringValue} ${each.span.name}`]
-        }
-        const ways = new Set(spans.map((each) => wayTo(each).slice(1).join(" → ")))
-        assert.include([...ways], "clients add → n0 add → n0 cas → seq-kv cas")
-        for (const { span } of spans) {
-          const parent = byId.get(span.parentSpanId ?? "")?.span ?? span
-          assert.isTrue(
-            span.startTimeUnixNano >= parent.startTimeUnixNano && span.endTimeUnixNano >= span.startTimeUnixNano
-          )
-        }
-      })
-    )
-
-    it.effect("reports a missing collector, or the collector's error, before the run", () =>
-      Effect.gen(function* () {
-        const gone = yield* Effect.scoped(collector())
-        const refused = yield* test(gone.url)
-        assert.match(
-          refused.stderr,
-          /^glomers: --otlp: http:\S+\/v1\/traces does not accept traces: connection refused \(ECONNREFUSED\)\n$/
+      const byId = new Map(spans.map((each) => [each.span.spanId, each]))
+      const wayTo = (each: (typeof spans)[number]): ReadonlyArray<string> => {
+        const parent = Option.fromUndefinedOr(byId.get(each.span.parentSpanId ?? ""))
+        const { stringValue } = each.service as { readonly stringValue: string }
+        return [...Option.match(parent, { onNone: () => [], onSome: wayTo }), `${stringValue} ${each.span.name}`]
+      }
+      const ways = new Set(spans.map((each) => wayTo(each).slice(1).join(" → ")))
+      assert.include([...ways], "clients add → n0 add → n0 cas → seq-kv cas")
+      for (const { span } of spans) {
+        const parent = byId.get(span.parentSpanId ?? "")?.span ?? span
+        assert.isTrue(
+          span.startTimeUnixNano >= parent.startTimeUnixNano && span.endTimeUnixNano >= span.startTimeUnixNano
         )
-        assert.deepStrictEqual([refused.code, refused.stdout], [2, ""])
-        const { url } = yield* collector([403])
-        assert.match((yield* test(url)).stderr, /does not accept traces: it answered with status 403\n$/)
-      })
-    )
-  }
-)
+      }
+    })
+  )
+
+  it.effect("reports a missing collector, or the collector's error, before the run", () =>
+    Effect.gen(function* () {
+      const gone = yield* Effect.scoped(collector())
+      const refused = yield* test(gone.url)
+      assert.match(
+        refused.stderr,
+        /^glomers: --otlp: http:\S+\/v1\/traces does not accept traces: connection refused \(ECONNREFUSED\)\n$/
+      )
+      assert.deepStrictEqual([refused.code, refused.stdout], [2, ""])
+      const { url } = yield* collector([403])
+      assert.match((yield* test(url)).stderr, /does not accept traces: it answered with status 403\n$/)
+    })
+  )
+})

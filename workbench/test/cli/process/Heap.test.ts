@@ -1,8 +1,7 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
 import { ranOut } from "../../../cli/process/Heap.ts"
-import { Bundle } from "../../support/cli/Bundle.ts"
+import { describeProgram } from "../../support/cli/Bundle.ts"
 import { temporaryDirectory } from "../../support/cli/Printed.ts"
 import { run, start } from "../../support/cli/Process.ts"
 
@@ -24,7 +23,7 @@ const largeStore = Effect.gen(function* () {
 
 const expected = [2, `glomers: ${ranOut.text}\n`]
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("a heap that runs out", (it) => {
+describeProgram("a heap that runs out", (it) => {
   it.effect("ends check with a message and exit code 2", () =>
     Effect.gen(function* () {
       const { code, stderr } = yield* run(["check", `${yield* largeStore}/echo/large`], smallHeap)

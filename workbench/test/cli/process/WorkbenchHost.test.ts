@@ -1,8 +1,7 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
 import { spawnSync } from "node:child_process"
-import { Bundle } from "../../support/cli/Bundle.ts"
+import { Bundle, describeProgram } from "../../support/cli/Bundle.ts"
 import { temporaryDirectory } from "../../support/cli/Printed.ts"
 
 /** Lets Node pass for an older one. */
@@ -25,73 +24,70 @@ const testIn = Effect.fnUntraced(function* (
   return { signal, status, stderr, stdout }
 })
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })(
-  "the workbench on an old Node",
-  (it) => {
-    it.effect.each(["test", "maelstrom"])("%s suggests a command that installs a newer Node", (command) =>
-      Effect.gen(function* () {
-        const { executable } = yield* Bundle
-        const folder = yield* temporaryDirectory
-        const needed = "glomers: the workbench needs Node 24, and this is 20.20.2. npm can bring one along: "
-        const direct = yield* testIn(folder, command, { npm_command: "" })
-        assert.strictEqual(direct.status, 2)
-        assert.strictEqual(direct.stderr, `${needed}npx -p node@24 node ${executable} ${command} 3b\n`)
-        const { stderr } = yield* testIn(folder, command, { npm_command: "exec" })
-        assert.strictEqual(stderr, `${needed}npx -p node@24 -p glomers glomers ${command} 3b\n`)
-      })
-    )
+describeProgram("the workbench on an old Node", (it) => {
+  it.effect.each(["test", "maelstrom"])("%s suggests a command that installs a newer Node", (command) =>
+    Effect.gen(function* () {
+      const { executable } = yield* Bundle
+      const folder = yield* temporaryDirectory
+      const needed = "glomers: the workbench needs Node 24, and this is 20.20.2. npm can bring one along: "
+      const direct = yield* testIn(folder, command, { npm_command: "" })
+      assert.strictEqual(direct.status, 2)
+      assert.strictEqual(direct.stderr, `${needed}npx -p node@24 node ${executable} ${command} 3b\n`)
+      const { stderr } = yield* testIn(folder, command, { npm_command: "exec" })
+      assert.strictEqual(stderr, `${needed}npx -p node@24 -p glomers glomers ${command} 3b\n`)
+    })
+  )
 
-    it.effect("requires 22.14 if no newer Node is installed", () =>
-      Effect.gen(function* () {
-        const { status, stderr } = yield* testIn(yield* temporaryDirectory, "test", {}, "22.13.1")
-        assert.include(stderr, "the workbench needs Node 24, and this is 22.13.1")
-        assert.strictEqual(status, 2)
-      })
-    )
+  it.effect("requires 22.14 if no newer Node is installed", () =>
+    Effect.gen(function* () {
+      const { status, stderr } = yield* testIn(yield* temporaryDirectory, "test", {}, "22.13.1")
+      assert.include(stderr, "the workbench needs Node 24, and this is 22.13.1")
+      assert.strictEqual(status, 2)
+    })
+  )
 
-    it.effect("does not restart a program that calls the command line as a library", () =>
-      Effect.sync(() => {
-        const program = `delete WebAssembly.Suspending
+  it.effect("does not restart a program that calls the command line as a library", () =>
+    Effect.sync(() => {
+      const program = `delete WebAssembly.Suspending
           console.log("started")
           const { Effect } = await import("effect")
           const { invoke } = await import("${new URL("../../support/cli/Invocation.ts", import.meta.url).href}")
           await Effect.runPromise(invoke(["check", "/dev/null/none"]))`
-        const { status, stdout } = spawnSync(process.execPath, ["--input-type=module", "--eval", program], {
-          encoding: "utf8"
-        })
-        assert.deepStrictEqual([status, stdout], [0, "started\n"])
+      const { status, stdout } = spawnSync(process.execPath, ["--input-type=module", "--eval", program], {
+        encoding: "utf8"
       })
-    )
+      assert.deepStrictEqual([status, stdout], [0, "started\n"])
+    })
+  )
 
-    it.effect("tests many seeds with Node flags that worker threads do not accept", () =>
-      Effect.gen(function* () {
-        const { executable } = yield* Bundle
-        const flags = ["--stack-trace-limit=50", "--harmony", "--title", "tests"]
-        const test = ["test", "1", "--time-limit", "1", "--seeds", "1..2"]
-        const options = { cwd: yield* temporaryDirectory, encoding: "utf8", timeout: 60_000 } as const
-        assert.include(spawnSync(process.execPath, [...flags, executable, ...test], options).stdout, "2 of 2 valid")
-      })
-    )
+  it.effect("tests many seeds with Node flags that worker threads do not accept", () =>
+    Effect.gen(function* () {
+      const { executable } = yield* Bundle
+      const flags = ["--stack-trace-limit=50", "--harmony", "--title", "tests"]
+      const test = ["test", "1", "--time-limit", "1", "--seeds", "1..2"]
+      const options = { cwd: yield* temporaryDirectory, encoding: "utf8", timeout: 60_000 } as const
+      assert.include(spawnSync(process.execPath, [...flags, executable, ...test], options).stdout, "2 of 2 valid")
+    })
+  )
 
-    it.effect.each([
-      { ends: "exit 7", status: 7, signal: null },
-      { ends: "kill -TERM $$", status: null, signal: "SIGTERM" }
-    ])("continues on the project's node package, and exits as that process does: $ends", ({ ends, signal, status }) =>
-      Effect.gen(function* () {
-        const fileSystem = yield* FileSystem.FileSystem
-        const project = yield* temporaryDirectory
-        const installed = `${project}/node_modules/node`
-        yield* fileSystem.makeDirectory(`${installed}/bin`, { recursive: true })
-        yield* fileSystem.writeFileString(`${installed}/package.json`, '{ "version": "24.1.0" }')
-        const script = `#!/bin/sh\ncat\nshift 3\necho "$@"\necho problem >&2\n${ends}\n`
-        yield* fileSystem.writeFileString(`${installed}/bin/node`, script, { mode: 0o755 })
-        assert.deepStrictEqual(yield* testIn(project), {
-          status,
-          signal,
-          stdout: "typed\ntest 3b\n",
-          stderr: "problem\n"
-        })
+  it.effect.each([
+    { ends: "exit 7", status: 7, signal: null },
+    { ends: "kill -TERM $$", status: null, signal: "SIGTERM" }
+  ])("continues on the project's node package, and exits as that process does: $ends", ({ ends, signal, status }) =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const project = yield* temporaryDirectory
+      const installed = `${project}/node_modules/node`
+      yield* fileSystem.makeDirectory(`${installed}/bin`, { recursive: true })
+      yield* fileSystem.writeFileString(`${installed}/package.json`, '{ "version": "24.1.0" }')
+      const script = `#!/bin/sh\ncat\nshift 3\necho "$@"\necho problem >&2\n${ends}\n`
+      yield* fileSystem.writeFileString(`${installed}/bin/node`, script, { mode: 0o755 })
+      assert.deepStrictEqual(yield* testIn(project), {
+        status,
+        signal,
+        stdout: "typed\ntest 3b\n",
+        stderr: "problem\n"
       })
-    )
-  }
-)
+    })
+  )
+})

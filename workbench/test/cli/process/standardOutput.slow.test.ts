@@ -1,8 +1,7 @@
 import { execFile } from "node:child_process"
-import { assert, layer } from "@effect/vitest"
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Effect, Layer } from "effect"
-import { Bundle } from "../../support/cli/Bundle.ts"
+import { assert } from "@effect/vitest"
+import { Effect } from "effect"
+import { Bundle, describeProgram } from "../../support/cli/Bundle.ts"
 import { parsed, temporaryDirectory } from "../../support/cli/Printed.ts"
 import { start } from "../../support/cli/Process.ts"
 
@@ -15,7 +14,7 @@ const bash = Effect.fnUntraced(function* (line: string) {
   })
 })
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("stdout", (it) => {
+describeProgram("stdout", (it) => {
   it.effect("may be closed by its reader, which ends the command quietly, as SIGPIPE would", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
@@ -49,7 +48,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
   )
 })
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("a signal", (it) => {
+describeProgram("a signal", (it) => {
   it.effect.each(["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const)(
     "%s ends a test and the processes of its nodes",
     (signal) =>

@@ -1,10 +1,10 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Deferred, Effect, FileSystem, Layer } from "effect"
+import { assert } from "@effect/vitest"
+import { Deferred, Effect, FileSystem } from "effect"
 import { official } from "../../../../src/challenges/Official.ts"
 import * as TestRun from "../../../cli/testing/TestRun.ts"
 import * as ThreadPool from "../../../cli/threads/ThreadPool.ts"
-import { Bundle } from "../../support/cli/Bundle.ts"
+import { describeProgram } from "../../support/cli/Bundle.ts"
 import { invoke } from "../../support/cli/Invocation.ts"
 import { parsed, temporaryDirectory } from "../../support/cli/Printed.ts"
 import { run, start } from "../../support/cli/Process.ts"
@@ -17,7 +17,7 @@ const short = ["--time-limit", "1", "--rate", "20", "--recovery", "4"]
 const resultsOf = ({ stdout }: { readonly stdout: string }) =>
   parsed(stdout).map(({ challenge, results }) => ({ challenge, results }))
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers test all", (it) => {
+describeProgram("glomers test all", (it) => {
   it.effect("gives on threads the results that it gives one after another, when it prints logs", () =>
     Effect.gen(function* () {
       const args = ["test", "all", ...short, "--json", "--out", yield* temporaryDirectory]

@@ -1,4 +1,5 @@
 import { Effect } from "effect"
+import { readFileSync } from "node:fs"
 import * as Finding from "../../../checkers/findings/Finding.ts"
 import * as Cause from "../../../checkers/findings/Cause.ts"
 import * as Evidence from "../../../explain/Evidence.ts"
@@ -10,17 +11,21 @@ import { type WorkloadName, workloads } from "../../../workloads/Workloads.ts"
 import * as Watch from "../../../world/guests/Watch.ts"
 import { programNamed } from "../nodes/programs.ts"
 
-const program = programNamed("mistakes")
+/** The member of the family `mistakes.mjs` with this name, or else the program of the catalogue. */
+const programOf = (mistake: string) =>
+  readFileSync(programNamed("mistakes"), "utf8").includes(`\n  "${mistake}":`)
+    ? { program: programNamed("mistakes"), args: [mistake] }
+    : { program: programNamed(mistake) }
 
 export type Settings = Parameters<typeof TestOptions.make>[0] & { readonly isWatched?: boolean }
 
-/** Runs a node with one of the mistakes of `mistakes.mjs` without shrinking, and explains all its problems. */
+/** Runs a node with one mistake without shrinking, and explains all its problems. */
 export const explain = Effect.fnUntraced(function* (mistake: string, name: WorkloadName, settings: Settings = {}) {
   const { isWatched = false, ...own } = settings
   const usual = { nodeCount: 3, concurrency: 6, rate: 50, timeLimit: "1 second", recovery: "1 second" } as const
   const options = TestOptions.make({ ...usual, nemesisInterval: "400 millis", finalReads: true, seed: "1", ...own })
   const [workload, watching] = [workloads[name], isWatched ? { watch: Watch.make() } : {}]
-  const record = yield* InProcessTest.run({ program, args: [mistake] }, workload as never, options, watching)
+  const record = yield* InProcessTest.run(programOf(mistake), workload as never, options, watching)
   const { anomalies, warnings } = judge(name, options, record)
   const all = Evidence.select([...anomalies, ...warnings], { ...record, ...options, ...watching, workload })
   return { all, record }

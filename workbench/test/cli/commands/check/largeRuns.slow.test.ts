@@ -1,7 +1,6 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
+import { describeProgram } from "../../../support/cli/Bundle.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { run } from "../../../support/cli/Process.ts"
@@ -19,7 +18,7 @@ const refusals = Effect.fnUntraced(function* (count: number) {
 
 const smallHeap = { NODE_OPTIONS: "--max-old-space-size=48" }
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("a large run", (it) => {
+describeProgram("a large run", (it) => {
   it.effect("in which 50,000 operations fail is invalid, and overflows no stack", () =>
     Effect.gen(function* () {
       const { code, stderr, stdout } = yield* invoke(["check", "-w", "unique-ids", yield* refusals(50_000)])

@@ -1,9 +1,8 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
 import * as Zlib from "node:zlib"
 import { readPage } from "../../../../pages/data/PageData.ts"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { describeProgram } from "../../../support/cli/Bundle.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { run } from "../../../support/cli/Process.ts"
@@ -32,124 +31,121 @@ const lossesIn = (report: string): ReadonlyArray<string> => {
 const valid = "txn-rw-register"
 const invalid = "broadcast"
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
-  "a run of an earlier release",
-  (it) => {
-    it.effect.each(["07a3ef0", "638ccb9"] as const)("of commit %s has the same verdict when it is checked", (commit) =>
-      Effect.gen(function* () {
-        for (const [workload, expected] of [
-          [valid, 0],
-          [invalid, 1]
-        ] as const) {
-          const { code, stderr } = yield* invoke(["check", released(commit, workload)])
-          assert.strictEqual(code, expected)
-          const assumed = commit === "638ccb9" ? /^$/ : /that are not given are those of challenge (3b|6c)\n$/
-          assert.match(stderr, assumed)
-        }
-      })
-    )
+describeProgram("a run of an earlier release", (it) => {
+  it.effect.each(["07a3ef0", "638ccb9"] as const)("of commit %s has the same verdict when it is checked", (commit) =>
+    Effect.gen(function* () {
+      for (const [workload, expected] of [
+        [valid, 0],
+        [invalid, 1]
+      ] as const) {
+        const { code, stderr } = yield* invoke(["check", released(commit, workload)])
+        assert.strictEqual(code, expected)
+        const assumed = commit === "638ccb9" ? /^$/ : /that are not given are those of challenge (3b|6c)\n$/
+        assert.match(stderr, assumed)
+      }
+    })
+  )
 
-    it.effect.each(["07a3ef0", "638ccb9"] as const)("of commit %s gets its page when it is opened", (commit) =>
+  it.effect.each(["07a3ef0", "638ccb9"] as const)("of commit %s gets its page when it is opened", (commit) =>
+    Effect.gen(function* () {
+      const fs = yield* FileSystem.FileSystem
+      const folder = `${yield* temporaryDirectory}/run`
+      yield* fs.copy(released(commit, invalid), folder)
+      // Without a PATH there is no browser to start.
+      const { code, stderr, stdout } = yield* run(["open", folder], { PATH: "" })
+      assert.deepStrictEqual([code, stdout], [0, `${folder}/report.html`])
+      assert.notMatch(stderr, /replay|shrink/)
+      const summary = yield* summaryIn(folder)
+      assert.strictEqual(summary.again, commit === "638ccb9" ? `npx glomers replay ${folder}` : undefined)
+      // The stored report has no facts, so the run was judged again.
+      assert.strictEqual(summary.anomalies[0]?.finding?.kind, "lost")
+    })
+  )
+
+  it.effect("in the formats run 1 and pinpoint 1 opens with its smallest run and its moment", () =>
+    Effect.gen(function* () {
+      const fs = yield* FileSystem.FileSystem
+      const folder = `${yield* temporaryDirectory}/run`
+      yield* fs.copy(released("2b49091a", invalid), folder)
+      assert.strictEqual((yield* run(["open", folder], { PATH: "" })).code, 0)
+      const { anomalies, pinpoint, smallest } = yield* summaryIn(folder)
+      assert.strictEqual(anomalies[0]?.finding?.kind, "lost")
+      assert.isDefined(smallest)
+      assert.deepInclude(pinpoint, { verdict: "stretch", from: 0, to: 20_000_000 })
+    })
+  )
+
+  it.effect.each([
+    { commit: "adcdf1da", workload: "broadcast", code: 1, has: ["smallest", "pinpoint"] },
+    { commit: "adcdf1da", workload: "txn-rw-register", code: 1, has: ["smallest"] },
+    { commit: "adcdf1da", workload: "kafka", code: 0, has: [] },
+    { commit: "76f6f855", workload: "broadcast", code: 1, has: ["smallest", "pinpoint"] },
+    { commit: "76f6f855", workload: "unique-ids", code: 1, has: ["smallest"] },
+    { commit: "5944d091", workload: "broadcast", code: 1, has: ["smallest", "pinpoint"] },
+    { commit: "5944d091", workload: "txn-rw-register", code: 1, has: ["smallest"] },
+    { commit: "5944d091", workload: "unique-ids", code: 1, has: ["smallest"] },
+    { commit: "5944d091", workload: "kafka", code: 0, has: [] },
+    { commit: "5944d091", workload: "g-counter", code: 0, has: [] },
+    { commit: "5944d091", workload: "echo", code: 1, has: [] },
+    { commit: "382e81cf", workload: "txn-list-append", code: 1, has: [] }
+  ])(
+    "in the formats run 3 to 5 opens whole, and keeps its verdict: $workload of $commit",
+    ({ code, commit, has, workload }) =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const folder = `${yield* temporaryDirectory}/run`
-        yield* fs.copy(released(commit, invalid), folder)
-        // Without a PATH there is no browser to start.
-        const { code, stderr, stdout } = yield* run(["open", folder], { PATH: "" })
-        assert.deepStrictEqual([code, stdout], [0, `${folder}/report.html`])
-        assert.notMatch(stderr, /replay|shrink/)
-        const summary = yield* summaryIn(folder)
-        assert.strictEqual(summary.again, commit === "638ccb9" ? `npx glomers replay ${folder}` : undefined)
-        // The stored report has no facts, so the run was judged again.
-        assert.strictEqual(summary.anomalies[0]?.finding?.kind, "lost")
-      })
-    )
-
-    it.effect("in the formats run 1 and pinpoint 1 opens with its smallest run and its moment", () =>
-      Effect.gen(function* () {
-        const fs = yield* FileSystem.FileSystem
-        const folder = `${yield* temporaryDirectory}/run`
-        yield* fs.copy(released("2b49091a", invalid), folder)
+        yield* fs.copy(released(commit, workload), folder)
+        const stored = JSON.parse(yield* fs.readFileString(`${folder}/results.json`))
         assert.strictEqual((yield* run(["open", folder], { PATH: "" })).code, 0)
-        const { anomalies, pinpoint, smallest } = yield* summaryIn(folder)
-        assert.strictEqual(anomalies[0]?.finding?.kind, "lost")
-        assert.isDefined(smallest)
-        assert.deepInclude(pinpoint, { verdict: "stretch", from: 0, to: 20_000_000 })
+        const summary = yield* summaryIn(folder)
+        assert.deepStrictEqual(summary.anomalies, stored.anomalies)
+        assert.includeMembers(Object.keys(summary), has)
+
+        const checked = yield* invoke(["check", folder, "--json"])
+        assert.strictEqual(checked.code, code)
+        assert.deepStrictEqual(JSON.parse(checked.stdout).results, stored.results)
       })
-    )
+  )
 
-    it.effect.each([
-      { commit: "adcdf1da", workload: "broadcast", code: 1, has: ["smallest", "pinpoint"] },
-      { commit: "adcdf1da", workload: "txn-rw-register", code: 1, has: ["smallest"] },
-      { commit: "adcdf1da", workload: "kafka", code: 0, has: [] },
-      { commit: "76f6f855", workload: "broadcast", code: 1, has: ["smallest", "pinpoint"] },
-      { commit: "76f6f855", workload: "unique-ids", code: 1, has: ["smallest"] },
-      { commit: "5944d091", workload: "broadcast", code: 1, has: ["smallest", "pinpoint"] },
-      { commit: "5944d091", workload: "txn-rw-register", code: 1, has: ["smallest"] },
-      { commit: "5944d091", workload: "unique-ids", code: 1, has: ["smallest"] },
-      { commit: "5944d091", workload: "kafka", code: 0, has: [] },
-      { commit: "5944d091", workload: "g-counter", code: 0, has: [] },
-      { commit: "5944d091", workload: "echo", code: 1, has: [] },
-      { commit: "382e81cf", workload: "txn-list-append", code: 1, has: [] }
-    ])(
-      "in the formats run 3 to 5 opens whole, and keeps its verdict: $workload of $commit",
-      ({ code, commit, has, workload }) =>
-        Effect.gen(function* () {
-          const fs = yield* FileSystem.FileSystem
-          const folder = `${yield* temporaryDirectory}/run`
-          yield* fs.copy(released(commit, workload), folder)
-          const stored = JSON.parse(yield* fs.readFileString(`${folder}/results.json`))
-          assert.strictEqual((yield* run(["open", folder], { PATH: "" })).code, 0)
-          const summary = yield* summaryIn(folder)
-          assert.deepStrictEqual(summary.anomalies, stored.anomalies)
-          assert.includeMembers(Object.keys(summary), has)
-
-          const checked = yield* invoke(["check", folder, "--json"])
-          assert.strictEqual(checked.code, code)
-          assert.deepStrictEqual(JSON.parse(checked.stdout).results, stored.results)
-        })
-    )
-
-    it.effect.each(["638ccb9", "2b49091a", "e12a08c5"] as const)(
-      "of commit %s has the counts of `causes` that it was stored with",
-      (commit) =>
-        Effect.gen(function* () {
-          const folder = released(commit, invalid)
-          const stored = lossesIn(yield* (yield* FileSystem.FileSystem).readFileString(`${folder}/results.json`))
-          assert.isNotEmpty(stored)
-          assert.deepStrictEqual(lossesIn((yield* invoke(["check", folder, "--json"])).stdout), stored)
-        })
-    )
-
-    it.effect("runs again, with the same verdict", () =>
+  it.effect.each(["638ccb9", "2b49091a", "e12a08c5"] as const)(
+    "of commit %s has the counts of `causes` that it was stored with",
+    (commit) =>
       Effect.gen(function* () {
-        const out = yield* temporaryDirectory
-        for (const [workload, expected] of [
-          [valid, 0],
-          [invalid, 1]
-        ] as const) {
-          const { code, stderr, stdout } = yield* invoke([
-            "replay",
-            released("638ccb9", workload),
-            "--json",
-            "--out",
-            out
-          ])
-          assert.strictEqual(code, expected)
-          assert.include(stderr, "was written by glomers 0.1.0 (638ccb9202c1)")
-          assert.strictEqual(JSON.parse(stdout).workload, workload)
-        }
+        const folder = released(commit, invalid)
+        const stored = lossesIn(yield* (yield* FileSystem.FileSystem).readFileString(`${folder}/results.json`))
+        assert.isNotEmpty(stored)
+        assert.deepStrictEqual(lossesIn((yield* invoke(["check", folder, "--json"])).stdout), stored)
       })
-    )
+  )
 
-    it.effect.each(["replay", "shrink"])(
-      "without flags is refused by %s in one line that names its challenge",
-      (command) =>
-        Effect.gen(function* () {
-          const { code, stderr, stdout } = yield* invoke([command, released("07a3ef0", invalid)])
-          assert.deepStrictEqual([code, stdout], [2, ""])
-          assert.match(stderr, /^glomers: [^\n]+ did not store flags: run the test again with glomers test 3b\n$/)
-        })
-    )
-  }
-)
+  it.effect("runs again, with the same verdict", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      for (const [workload, expected] of [
+        [valid, 0],
+        [invalid, 1]
+      ] as const) {
+        const { code, stderr, stdout } = yield* invoke([
+          "replay",
+          released("638ccb9", workload),
+          "--json",
+          "--out",
+          out
+        ])
+        assert.strictEqual(code, expected)
+        assert.include(stderr, "was written by glomers 0.1.0 (638ccb9202c1)")
+        assert.strictEqual(JSON.parse(stdout).workload, workload)
+      }
+    })
+  )
+
+  it.effect.each(["replay", "shrink"])(
+    "without flags is refused by %s in one line that names its challenge",
+    (command) =>
+      Effect.gen(function* () {
+        const { code, stderr, stdout } = yield* invoke([command, released("07a3ef0", invalid)])
+        assert.deepStrictEqual([code, stdout], [2, ""])
+        assert.match(stderr, /^glomers: [^\n]+ did not store flags: run the test again with glomers test 3b\n$/)
+      })
+  )
+})

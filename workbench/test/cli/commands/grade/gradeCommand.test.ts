@@ -1,7 +1,6 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
+import { describeProgram } from "../../../support/cli/Bundle.ts"
 import { run } from "../../../support/cli/Process.ts"
 
 /** A node that answers each echo with the value of `answer`, an expression of JavaScript. */
@@ -14,90 +13,87 @@ createInterface({ input: process.stdin }).on("line", (line) => {
 })
 `
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
-  "glomers grade",
-  (it) => {
-    it.effect(
-      "tests each program with the same seeds, and stores the report of each failing program under its name",
-      () =>
-        Effect.gen(function* () {
-          const fileSystem = yield* FileSystem.FileSystem
-          const folder = yield* fileSystem.makeTempDirectoryScoped()
-          const submit = Effect.fnUntraced(function* (name: string, program: string) {
-            yield* fileSystem.makeDirectory(`${folder}/${name}`)
-            yield* fileSystem.writeFileString(`${folder}/${name}/node.mjs`, program)
-            return `${folder}/${name}/node.mjs`
-          })
-          const programs = [
-            yield* submit("ada", echo("body.echo")),
-            yield* submit("ben", echo(`"always the same"`)),
-            `${folder}/cem/node.mjs`
-          ]
-          const flags = ["--simulated", "--seeds", "3..5", "--time-limit", "1", "--out", `${folder}/grades`]
-          const { code, stderr, stdout } = yield* run(["grade", "1", ...programs, ...flags, "--json"])
-          assert.strictEqual(stderr, "")
-          assert.strictEqual(code, 0)
-          const grades = stdout
-            .trim()
-            .split("\n")
-            .map((line) => JSON.parse(line))
-            .toSorted((a, b) => a.program.localeCompare(b.program))
-          assert.deepStrictEqual(
-            grades.map(({ program, seeds, unknown, valid }) => ({ program, seeds, unknown, valid })),
-            programs.map((program, index) => ({ program, seeds: 3, unknown: 0, valid: index === 0 ? 3 : 0 }))
-          )
-          const [ada, ben, cem] = grades
-          assert.deepInclude(ada, { problem: null, report: null })
-          assert.include(ben.report, `${folder}/grades/ben/`)
-          assert.isTrue(yield* fileSystem.exists(ben.report))
-          assert.match(cem.problem, /no such file/)
-
-          // This path shares its beginning and its end with the other path, so no part of it is unique.
-          const other = yield* run([
-            "grade",
-            "1",
-            programs[1]!,
-            `${folder}/node.mjs`,
-            ...flags.slice(0, -1),
-            `${folder}/two`
-          ])
-          assert.match(other.stdout, /^ben-node\.mjs +0 of 3 /m)
-          assert.match(other.stdout, /^node\.mjs +0 of 3 /m)
-        })
-    )
-
-    it.effect("counts tests that show too little for a verdict as unknown", () =>
+describeProgram("glomers grade", (it) => {
+  it.effect(
+    "tests each program with the same seeds, and stores the report of each failing program under its name",
+    () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const folder = yield* fileSystem.makeTempDirectoryScoped()
-        const readsNothing = echo("null").replace("in_reply_to", `...(body.type === "read" && { messages: [] }), $&`)
-        yield* fileSystem.writeFileString(`${folder}/node.mjs`, readsNothing)
-        const flags = ["--simulated", "--seeds", "1..2", "--rate", "0", "--out", `${folder}/grades`]
-        const { stdout } = yield* run(["grade", "3a", `${folder}/node.mjs`, ...flags])
-        assert.match(stdout, / 0 of 2, 2 unknown /)
-      })
-    )
-
-    it.effect("names the line of a syntax error, and tells an untouched template from an attempt", () =>
-      Effect.gen(function* () {
-        const fileSystem = yield* FileSystem.FileSystem
-        const folder = yield* fileSystem.makeTempDirectoryScoped()
-        yield* run(["init", "2", `${folder}/ada`, "--lang", "js"])
-        const template = yield* fileSystem.readFileString(`${folder}/ada/node.mjs`)
-        for (const [name, program] of [
-          ["ben", template.replace("id: 0", "id: 1")],
-          ["cem", "const node = 1\n\nconst = 2\n"]
-        ] as const) {
-          yield* fileSystem.copy(`${folder}/ada`, `${folder}/${name}`)
+        const submit = Effect.fnUntraced(function* (name: string, program: string) {
+          yield* fileSystem.makeDirectory(`${folder}/${name}`)
           yield* fileSystem.writeFileString(`${folder}/${name}/node.mjs`, program)
-        }
-        const programs = ["ada", "ben", "cem"].map((name) => `${folder}/${name}/node.mjs`)
-        const flags = ["--simulated", "--seeds", "1..1", "--time-limit", "0.1", "--out", `${folder}/grades`]
-        const { stdout } = yield* run(["grade", "2", ...programs, ...flags])
-        assert.match(stdout, /^ada +0 of 1 +untouched template /m)
-        assert.match(stdout, /^ben +0 of 1 +duplicated /m)
-        assert.match(stdout, /^cem +0 of 1 +node\.mjs, line 3: .*SyntaxError/m)
+          return `${folder}/${name}/node.mjs`
+        })
+        const programs = [
+          yield* submit("ada", echo("body.echo")),
+          yield* submit("ben", echo(`"always the same"`)),
+          `${folder}/cem/node.mjs`
+        ]
+        const flags = ["--simulated", "--seeds", "3..5", "--time-limit", "1", "--out", `${folder}/grades`]
+        const { code, stderr, stdout } = yield* run(["grade", "1", ...programs, ...flags, "--json"])
+        assert.strictEqual(stderr, "")
+        assert.strictEqual(code, 0)
+        const grades = stdout
+          .trim()
+          .split("\n")
+          .map((line) => JSON.parse(line))
+          .toSorted((a, b) => a.program.localeCompare(b.program))
+        assert.deepStrictEqual(
+          grades.map(({ program, seeds, unknown, valid }) => ({ program, seeds, unknown, valid })),
+          programs.map((program, index) => ({ program, seeds: 3, unknown: 0, valid: index === 0 ? 3 : 0 }))
+        )
+        const [ada, ben, cem] = grades
+        assert.deepInclude(ada, { problem: null, report: null })
+        assert.include(ben.report, `${folder}/grades/ben/`)
+        assert.isTrue(yield* fileSystem.exists(ben.report))
+        assert.match(cem.problem, /no such file/)
+
+        // This path shares its beginning and its end with the other path, so no part of it is unique.
+        const other = yield* run([
+          "grade",
+          "1",
+          programs[1]!,
+          `${folder}/node.mjs`,
+          ...flags.slice(0, -1),
+          `${folder}/two`
+        ])
+        assert.match(other.stdout, /^ben-node\.mjs +0 of 3 /m)
+        assert.match(other.stdout, /^node\.mjs +0 of 3 /m)
       })
-    )
-  }
-)
+  )
+
+  it.effect("counts tests that show too little for a verdict as unknown", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* fileSystem.makeTempDirectoryScoped()
+      const readsNothing = echo("null").replace("in_reply_to", `...(body.type === "read" && { messages: [] }), $&`)
+      yield* fileSystem.writeFileString(`${folder}/node.mjs`, readsNothing)
+      const flags = ["--simulated", "--seeds", "1..2", "--rate", "0", "--out", `${folder}/grades`]
+      const { stdout } = yield* run(["grade", "3a", `${folder}/node.mjs`, ...flags])
+      assert.match(stdout, / 0 of 2, 2 unknown /)
+    })
+  )
+
+  it.effect("names the line of a syntax error, and tells an untouched template from an attempt", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* fileSystem.makeTempDirectoryScoped()
+      yield* run(["init", "2", `${folder}/ada`, "--lang", "js"])
+      const template = yield* fileSystem.readFileString(`${folder}/ada/node.mjs`)
+      for (const [name, program] of [
+        ["ben", template.replace("id: 0", "id: 1")],
+        ["cem", "const node = 1\n\nconst = 2\n"]
+      ] as const) {
+        yield* fileSystem.copy(`${folder}/ada`, `${folder}/${name}`)
+        yield* fileSystem.writeFileString(`${folder}/${name}/node.mjs`, program)
+      }
+      const programs = ["ada", "ben", "cem"].map((name) => `${folder}/${name}/node.mjs`)
+      const flags = ["--simulated", "--seeds", "1..1", "--time-limit", "0.1", "--out", `${folder}/grades`]
+      const { stdout } = yield* run(["grade", "2", ...programs, ...flags])
+      assert.match(stdout, /^ada +0 of 1 +untouched template /m)
+      assert.match(stdout, /^ben +0 of 1 +duplicated /m)
+      assert.match(stdout, /^cem +0 of 1 +node\.mjs, line 3: .*SyntaxError/m)
+    })
+  )
+})

@@ -1,10 +1,9 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
 import { execFileSync, spawnSync } from "node:child_process"
 import { type Language, languageNames, languages } from "../../../../cli/templates/Language.ts"
 import { hasLockStep } from "../../../support/world/guests/lockstep/probes.ts"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { Bundle, describeProgram } from "../../../support/cli/Bundle.ts"
 import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { buildRust, go, goEnvironment as env, rust } from "../../../support/cli/Toolchains.ts"
 
@@ -26,7 +25,7 @@ const unencodable = {
   ruby: { value: "Float::NAN", error: /NaN/ }
 }
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("a node of glomers init", (it) => {
+describeProgram("a node of glomers init", (it) => {
   // Nodes in TypeScript need the package itself, which `workbench/test/exports/package.slow.test.ts` installs.
   for (const name of languageNames.filter((each) => each !== "ts")) {
     const language: Language = languages[name]

@@ -1,12 +1,11 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
 import { spawnSync } from "node:child_process"
 import { dirname } from "node:path"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { Bundle, describeProgram } from "../../../support/cli/Bundle.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers learn", (it) => {
+describeProgram("glomers learn", (it) => {
   it.effect("builds the site again if an interrupted build left only a part of it", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem

@@ -1,13 +1,12 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
 import { challenges } from "../../../../../src/challenges/registry.ts"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { describeProgram } from "../../../support/cli/Bundle.ts"
 import { run } from "../../../support/cli/Process.ts"
 
 const MAELSTROM = `${import.meta.dirname}/../../../maelstrom`
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers maelstrom", (it) => {
+describeProgram("glomers maelstrom", (it) => {
   it.effect("runs all challenges, and the fake Maelstrom accepts each one", () =>
     Effect.gen(function* () {
       const out = yield* Effect.flatMap(FileSystem.FileSystem, (fileSystem) => fileSystem.makeTempDirectoryScoped())

@@ -1,8 +1,8 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer, Option, Path } from "effect"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem, Option, Path } from "effect"
 import * as Executable from "../../../../cli/commands/maelstrom/runMaelstrom.ts"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { Bundle, describeProgram } from "../../../support/cli/Bundle.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { commandLine, fakes, maelstrom } from "../../../support/cli/commands/maelstrom/standIn.ts"
@@ -12,7 +12,7 @@ const real = await Effect.runPromise(
   Effect.option(Executable.findMaelstrom("all")).pipe(Effect.provide(NodeServices.layer))
 )
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers maelstrom", (it) => {
+describeProgram("glomers maelstrom", (it) => {
   it.effect("runs a challenge with its official flags, and prints the table of `glomers test`", () =>
     Effect.gen(function* () {
       const { executable } = yield* Bundle

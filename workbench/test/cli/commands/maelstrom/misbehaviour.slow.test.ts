@@ -1,12 +1,11 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer, Option, Schedule } from "effect"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem, Option, Schedule } from "effect"
+import { Bundle, describeProgram } from "../../../support/cli/Bundle.ts"
 import { run, start } from "../../../support/cli/Process.ts"
 import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { commandLine, fakes, maelstrom, script } from "../../../support/cli/commands/maelstrom/standIn.ts"
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers maelstrom", (it) => {
+describeProgram("glomers maelstrom", (it) => {
   it.effect("ignores the limits if the load is not the official load", () =>
     Effect.gen(function* () {
       const flags = ["--node-count", "2", "--rate", "10"]

@@ -1,7 +1,6 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
+import { describeProgram } from "../../../support/cli/Bundle.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { run, start } from "../../../support/cli/Process.ts"
@@ -9,7 +8,7 @@ import { programNamed } from "../../../support/nodes/programs.ts"
 
 const bin = programNamed("counts-alone")
 
-layer(Layer.mergeAll(NodeServices.layer, Bundle.layer), { excludeTestServices: true })("glomers pinpoint", (it) => {
+describeProgram("glomers pinpoint", (it) => {
   it.effect("is suggested by a failed test, and always finds the same moment in the stored run", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem

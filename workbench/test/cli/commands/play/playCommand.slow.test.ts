@@ -1,13 +1,12 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, Layer } from "effect"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { assert } from "@effect/vitest"
+import { Effect } from "effect"
+import { Bundle, describeProgram } from "../../../support/cli/Bundle.ts"
 import { run, start } from "../../../support/cli/Process.ts"
 
 /** Our own node, which forwards each value to its peers. */
 const program = Effect.map(Bundle, ({ executable }) => ["--bin", executable, "--", "node", "3b"])
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers play", (it) => {
+describeProgram("glomers play", (it) => {
   it.effect("executes commands line by line until quit", () =>
     Effect.gen(function* () {
       const process = yield* start(["play", "-w", "broadcast", ...(yield* program)])

@@ -1,9 +1,8 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
 import * as Zlib from "node:zlib"
 import { readPage } from "../../../../pages/data/PageData.ts"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { describeProgram } from "../../../support/cli/Bundle.ts"
 import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { run, start } from "../../../support/cli/Process.ts"
 
@@ -25,7 +24,7 @@ const makeRun = Effect.gen(function* () {
   return folder
 })
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("a run of Maelstrom", (it) => {
+describeProgram("a run of Maelstrom", (it) => {
   it.effect("has a page when it is opened, with its strategy and messages", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem

@@ -1,7 +1,6 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, Layer } from "effect"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { assert } from "@effect/vitest"
+import { Effect } from "effect"
+import { describeProgram } from "../../../support/cli/Bundle.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { start } from "../../../support/cli/Process.ts"
@@ -17,7 +16,7 @@ const warningsOf = Effect.fnUntraced(function* (challenge: string, ...flags: Rea
   return [test, check].map(({ code, stdout }) => [code, parsed(stdout)[0].warnings.map(({ name }: any) => name)])
 })
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers test", (it) => {
+describeProgram("glomers test", (it) => {
   it.effect("warns of processes that answer init twice, and fails them with --strict", () =>
     Effect.gen(function* () {
       const found = yield* warningsOf("3a", "--time-limit", "1", "--recovery", "0", "--strict", "--", "init-twice")

@@ -1,7 +1,6 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
+import { describeProgram } from "../../../support/cli/Bundle.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { start } from "../../../support/cli/Process.ts"
@@ -15,7 +14,7 @@ createInterface({ input: process.stdin }).on("line", (line) => {
 })
 `
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers test --watch", (it) => {
+describeProgram("glomers test --watch", (it) => {
   it.effect("tests a program again when it or a neighbouring module changes", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem

@@ -74,9 +74,7 @@ const spin = async (request, store = "lin-kv") => {
 }
 
 const mistakes = {
-  "counts-alone": { generate: () => ({ id: count++ }) },
   "keeps-values": spreading(() => {}),
-  "tells-neighbours": spreading((message) => tell({ type: "tell", message }, neighbours)),
   "ignores-news": { ...spreading((message) => tell({ type: "tell", message })), tell: () => {} },
   "sends-once": { ...set, broadcast: forward },
   "sends-batch-once": {
@@ -98,11 +96,6 @@ const mistakes = {
   "never-reads": { ...spreading(() => {}), read: () => new Promise(() => {}) },
   "adds-alone": counter,
   "keeps-callbacks": { add: ({ delta }) => void callbacks.set(callbacks.size, () => delta), read: counter.read },
-  "sends-delta-once": {
-    ...counter,
-    add: ({ delta }) => void ((count += delta), tell({ type: "more", delta })),
-    more: counter.add
-  },
   "repeats-delta": {
     ...counter,
     add: ({ delta }) => {
@@ -120,13 +113,6 @@ const mistakes = {
   "overwrites-total": {
     add: async ({ delta }) =>
       void (await call("lin-kv", { type: "write", key: "sum", value: (await stored("lin-kv", "sum")) + delta })),
-    read: async () => ({ value: await stored("lin-kv", "sum") })
-  },
-  "ignores-failed-cas": {
-    add: async ({ delta }) => {
-      const sum = await stored("lin-kv", "sum")
-      await call("lin-kv", { type: "cas", key: "sum", from: sum, to: sum + delta, create_if_not_exists: true })
-    },
     read: async () => ({ value: await stored("lin-kv", "sum") })
   },
   "stops-at-error": flushing(false),

@@ -1,8 +1,7 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
+import { assert } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
 import { readFileSync } from "node:fs"
-import { Bundle } from "../../../support/cli/Bundle.ts"
+import { describeProgram } from "../../../support/cli/Bundle.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { run, start } from "../../../support/cli/Process.ts"
 import { browserPath, open } from "../../../support/pages/Browser.ts"
@@ -12,7 +11,7 @@ const released = `${import.meta.dirname}/../../../fixtures/released/runs/e12a08c
 
 const anomalyIn = (folder: string) => JSON.parse(readFileSync(`${folder}/results.json`, "utf8")).anomalies[0]
 
-layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("a run of e12a08c5", (it) => {
+describeProgram("a run of e12a08c5", (it) => {
   it.effect.skipIf(browserPath === undefined)("is served with its cause, its messages and its smallest run", () =>
     Effect.gen(function* () {
       const store = yield* temporaryDirectory

@@ -1,11 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Record, Schema } from "effect"
+import * as TxnListAppend from "../../workloads/TxnListAppend.ts"
 import { check } from "../../workloads/TxnRwRegister.ts"
 import { Results } from "../../checkers/elle/Elle.ts"
 import type { Verdict } from "../../checkers/Verdict.ts"
 import { loadRun, recordedRuns } from "../support/stored-runs/recordedRuns.ts"
 
-const runs = (await Effect.runPromise(recordedRuns)).filter((name) => name.startsWith("rw-"))
+const runs = await Effect.runPromise(recordedRuns)
+const ofLists = runs.filter((name) => name.startsWith("la-"))
+const ofRegisters = runs.filter((name) => name.startsWith("rw-"))
 
 /** A cycle in results. */
 interface CycleRecord {
@@ -14,7 +17,7 @@ interface CycleRecord {
 
 const checkRun = Effect.fnUntraced(function* (name: string) {
   const run = yield* loadRun(name)
-  return { ...run, verdict: check(run.history, run.options) }
+  return { ...run, verdict: (ofLists.includes(name) ? TxnListAppend.check : check)(run.history, run.options) }
 })
 
 // Numbers of cases in place of the cases.
@@ -26,7 +29,7 @@ const figures = ({ results }: Verdict<Results>) => ({
 const kinds = ({ warnings }: Verdict): ReadonlyArray<string> => [...new Set(warnings.map(({ name }) => name))]
 
 describe("TxnRwRegister, on recorded runs of Maelstrom", () => {
-  it.effect.each(runs.filter((name) => name !== "rw-stale-strict-1"))(
+  it.effect.each(ofRegisters.filter((name) => name !== "rw-stale-strict-1"))(
     "%s has the verdict, the anomalies and the models ruled out that Elle found, in the same numbers",
     (name) =>
       Effect.gen(function* () {
@@ -67,20 +70,6 @@ describe("TxnRwRegister, on recorded runs of Maelstrom", () => {
     })
   )
 
-  it.effect.each(runs)("%s shows an example of each anomaly with entries of the history", (name) =>
-    Effect.gen(function* () {
-      const { history, verdict } = yield* checkRun(name)
-      assert.deepStrictEqual(
-        verdict.anomalies.map((example) => example.name),
-        verdict.results.anomalyTypes
-      )
-      for (const { operations } of [...verdict.anomalies, ...verdict.warnings]) {
-        assert.isNotEmpty(operations)
-        assert.isTrue(operations.every((operation) => history[operation.index] === operation))
-      }
-    })
-  )
-
   it.effect.each([
     { name: "rw-g0-ru-1", warnings: ["G0"] },
     { name: "rw-g0-rc-1", warnings: ["G0"] },
@@ -108,24 +97,6 @@ describe("TxnRwRegister, on recorded runs of Maelstrom", () => {
     })
   )
 
-  it.effect.each([
-    "rw-ok-strict-1",
-    "rw-ok-goA6c-1",
-    "rw-lww-rc-1",
-    "rw-indef-1",
-    "rw-err13-1",
-    "rw-writeskew-si-1",
-    "rw-stale-ser-1",
-    "rw-staleall-rc-1",
-    "rw-norepl-ru-1",
-    "rw-norepl-rc-1"
-  ])("%s is valid, and nothing is found", (name) =>
-    Effect.gen(function* () {
-      const { verdict } = yield* checkRun(name)
-      assert.deepStrictEqual([verdict.validity, verdict.anomalies, verdict.warnings], [true, [], []])
-    })
-  )
-
   // Bugs that Maelstrom does not judge: transactions applied in halves, reads from a stale copy, and writes lost in
   // transit.
   it.effect.each([
@@ -142,6 +113,82 @@ describe("TxnRwRegister, on recorded runs of Maelstrom", () => {
       const found = (model: "monotonic-atomic-view" | "causal") =>
         check(history, { ...options, consistencyModels: [model] }).results.anomalyTypes
       assert.deepStrictEqual([found("monotonic-atomic-view"), found("causal")], [atomic, causal])
+    })
+  )
+})
+
+// If reads disagree on an order, Elle uses one of the longest lists of a key, chosen by hashes. Its search for a cycle
+// may also run out of time. As in `rw-stale-strict-1`, it may also report a G-nonadjacent-item for a G-single-item. So
+// the numbers of cycles differ in these runs.
+const undecided: { readonly [run: string]: { readonly only: ReadonlyArray<string> } } = {
+  "la-lostupdate-1": { only: ["G-nonadjacent-item", "G1c", "cycle-search-timeout"] },
+  "la-norepl-1": { only: [] },
+  "la-norepl-2": { only: ["cycle-search-timeout"] },
+  "la-stale-1": { only: ["G-nonadjacent-item-realtime"] }
+}
+
+describe("TxnListAppend, on recorded runs of Maelstrom", () => {
+  it.effect.each(ofLists.filter((name) => undecided[name] === undefined))(
+    "%s has the verdict, the anomalies and the models ruled out that Elle found, in the same numbers",
+    (name) =>
+      Effect.gen(function* () {
+        const { expected, verdict } = yield* checkRun(name)
+        assert.strictEqual(verdict.validity, expected.valid)
+        assert.deepStrictEqual(
+          figures(verdict),
+          // For a valid history of lists, Elle reports nothing else.
+          expected.valid === true ? { "valid?": true, "anomaly-types": [], anomalies: {} } : expected.workload
+        )
+      })
+  )
+
+  it.effect.each(Object.entries(undecided))(
+    "%s has the same results, except for those that Elle leaves to chance",
+    ([name, { only }]) =>
+      Effect.gen(function* () {
+        const { expected, verdict } = yield* checkRun(name)
+        assert.deepStrictEqual([verdict.validity, expected.valid], [false, false])
+        const { alsoNot, anomalyTypes, not } = verdict.results
+        assert.deepStrictEqual([not, alsoNot], [expected.workload["not"], expected.workload["also-not"]])
+        assert.deepStrictEqual([...anomalyTypes!, ...only].toSorted(), expected.workload["anomaly-types"])
+      })
+  )
+})
+
+describe("both checkers, on recorded runs of Maelstrom", () => {
+  it.effect.each([...ofLists, ...ofRegisters])(
+    "%s shows an example of each anomaly with entries of the history",
+    (name) =>
+      Effect.gen(function* () {
+        const { history, verdict } = yield* checkRun(name)
+        assert.deepStrictEqual(
+          verdict.anomalies.map((example) => example.name),
+          verdict.results.anomalyTypes
+        )
+        for (const { operations } of [...verdict.anomalies, ...verdict.warnings]) {
+          assert.isNotEmpty(operations)
+          assert.isTrue(operations.every((operation) => history[operation.index] === operation))
+        }
+      })
+  )
+
+  it.effect.each([
+    "la-ok-1",
+    "la-ok-datomic-1",
+    "rw-ok-strict-1",
+    "rw-ok-goA6c-1",
+    "rw-lww-rc-1",
+    "rw-indef-1",
+    "rw-err13-1",
+    "rw-writeskew-si-1",
+    "rw-stale-ser-1",
+    "rw-staleall-rc-1",
+    "rw-norepl-ru-1",
+    "rw-norepl-rc-1"
+  ])("%s is valid, and nothing is found", (name) =>
+    Effect.gen(function* () {
+      const { verdict } = yield* checkRun(name)
+      assert.deepStrictEqual([verdict.validity, verdict.anomalies, verdict.warnings], [true, [], []])
     })
   )
 })
