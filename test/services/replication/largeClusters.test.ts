@@ -4,7 +4,8 @@ import * as broadcast from "../../../src/challenges/3-broadcast/replicated.ts"
 import * as registers from "../../../src/challenges/6-transactions/replicated.ts"
 import { Broadcast, Txn } from "../../../src/protocol/WorkloadCalls.ts"
 import { Flush, Topology } from "../../../src/services/replication/index.ts"
-import * as PackedCauses from "../../../src/services/replication/replica/PackedCauses.ts"
+import type { Reported } from "../../../src/services/replication/replica/Gossip.ts"
+import { packedCauses } from "../../../src/services/replication/shell/PackedCauses.ts"
 import { atRate } from "../../support/services/load.ts"
 import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
@@ -45,7 +46,7 @@ describe("in a large cluster", () => {
   )
 
   it("packed items are restored exactly, even those that only look as if they had causes", () => {
-    const reported: PackedCauses.Reported = [
+    const reported: Reported = [
       ["n0", 70, 5],
       ["n1", 80, 9]
     ]
@@ -57,8 +58,8 @@ describe("in a large cluster", () => {
       { after: 1 },
       null
     ]
-    const packed = PackedCauses.pack([0, 0, items], reported)
+    const packed = packedCauses.pack([0, 0, items], reported)
     assert.deepStrictEqual(packed[3]!.flat(), [1, 2, 0, -1])
-    assert.strictEqual(JSON.stringify(PackedCauses.unpack(packed, reported)), JSON.stringify(items))
+    assert.strictEqual(JSON.stringify(packedCauses.unpack(packed, reported)), JSON.stringify(items))
   })
 })

@@ -193,12 +193,16 @@ export const make = ({
         random: undefined,
         settings: undefined,
         timers: [...replica.timers.keys()].toSorted(),
-        peers: Array.from(replica.peers.values(), (peer) => ({
-          ...peer,
-          sentStableAt: hasSnapshots && isRecent(peer.sentStableAt)
-        })),
+        peers: [...replica.peers.values()],
         repair: { ...replica.repair, quietSince: isRecent(replica.repair.quietSince) },
-        reports: { ...replica.reports, collectedAt: isRecent(replica.reports.collectedAt) },
+        reports: {
+          ...replica.reports,
+          links: replica.reports.links.map((link) => ({
+            ...link,
+            sentStableAt: hasSnapshots && isRecent(link.sentStableAt)
+          })),
+          collectedAt: isRecent(replica.reports.collectedAt)
+        },
         truncation: { ...replica.truncation, truncatedAt: hasSnapshots && isRecent(replica.truncation.truncatedAt) }
       }
     },

@@ -5,9 +5,10 @@
  * One peer is enough, and another peer is asked if it does not reply in time (the timer `start`). But if the
  * application waits until the node has caught up, all peers are asked until they have replied (the timer `catch up`).
  */
-import { emit, oneOf, peersOf, roleOf, startTimer } from "./Common.ts"
+import { type Common, emit, oneOf, peersOf, roleOf, startTimer } from "./Common.ts"
 import * as Logs from "./Logs.ts"
 import { askAlways, askIfDifferent } from "./Message.ts"
+import type { Peer, Report } from "./Progress.ts"
 import * as Reports from "./Reports.ts"
 import * as Settling from "./Settling.ts"
 
@@ -17,10 +18,25 @@ export interface Replica extends Reports.Replica {
     phase: "not wanted" | "wanted" | "done"
     /** How often this node has asked its peers. */
     attempts: number
+    /** Each peer's first counts that name this node's current log, and so were sent after this node's start. */
+    readonly firstReports: Array<Logs.Counts | undefined>
   }
 }
 
-export const make = (): Replica["catchUp"] => ({ phase: "not wanted", attempts: 0 })
+export const make = ({ settings }: Common): Replica["catchUp"] => ({
+  phase: "not wanted",
+  attempts: 0,
+  firstReports: settings.nodeIds.map(() => undefined)
+})
+
+export const forget = ({ catchUp }: Replica, peer: Peer): void => void (catchUp.firstReports[peer.index] = undefined)
+
+export const onReport = (replica: Replica, peer: Peer, { have, route, view }: Report): void => {
+  if (route !== "brief" && view.current.includes(replica.own.at(-1)!)) {
+    replica.catchUp.firstReports[peer.index] ??= have
+  }
+  endIfCaughtUp(replica)
+}
 
 export const onWanted = (replica: Replica): void => {
   if (replica.catchUp.phase === "not wanted") {
@@ -34,7 +50,7 @@ export const onWanted = (replica: Replica): void => {
 export const askPeers = (replica: Replica): void => {
   endIfCaughtUp(replica)
   const { catchUp, peers } = replica
-  const silent = peersOf(replica).filter(({ firstReport }) => firstReport === undefined)
+  const silent = peersOf(replica).filter(({ index }) => catchUp.firstReports[index] === undefined)
   if (catchUp.phase === "wanted") {
     silent.forEach((peer) => Reports.ask(replica, peer, askAlways, "other"))
     startTimer(replica, { _tag: "catch up" }, "next delay")
@@ -50,18 +66,17 @@ export const askPeers = (replica: Replica): void => {
 
 /**
  * Ends the catch-up once this node has all items that its peers first reported. After some attempts, a majority is
- * enough, unless the application needs every peer. With confirmations, the node must hide nothing that it showed before
- * its restart, so it also waits for a settled view if its application needs one.
+ * enough if `Settings.recovery` allows that.
  */
 export const endIfCaughtUp = (replica: Replica): void => {
-  const { catchUp, logs, peers, settings } = replica
-  const awaitsSettling = settings.wantsConfirmation && settings.pushesViews
-  if (catchUp.phase !== "wanted" || (awaitsSettling && !Settling.isSettled(replica))) {
+  const { catchUp, logs, peers } = replica
+  const { recovery = "majority" } = replica.settings
+  if (catchUp.phase !== "wanted" || (recovery === "settled view" && !Settling.isSettled(replica))) {
     return
   }
-  const matched = peersOf(replica).filter(({ firstReport }) => firstReport && !Logs.isBehind(logs, firstReport))
+  const matched = catchUp.firstReports.filter((counts) => counts !== undefined && !Logs.isBehind(logs, counts))
   // This node and half of its peers are a majority.
-  const needed = settings.needsEveryPeer || catchUp.attempts < maxAttempts ? peers.size : Math.ceil(peers.size / 2)
+  const needed = recovery === "majority" && catchUp.attempts >= maxAttempts ? Math.ceil(peers.size / 2) : peers.size
   if (matched.length >= needed) {
     catchUp.phase = "done"
     emit(replica, { _tag: "CaughtUp" })

@@ -1,6 +1,7 @@
 /**
- * The state that all mechanisms of a replica share: the logs, the peers and the current step. Each mechanism extends it
- * with state of its own, in a type `Replica` that also says which other mechanisms it builds on.
+ * The state that all mechanisms of a replica share: the logs, the peers and the current step. `Logs` and `Progress`
+ * have the transitions of the first two. Each mechanism adds one field, which no other file touches, in a type
+ * `Replica` that also says which other mechanisms it builds on.
  *
  * The state is changed in place, as in etcd's raft. Only `Replica.step` changes it, and only `AtomicStep` calls that.
  */
@@ -11,8 +12,9 @@ import * as MessageBudget from "../../shared/MessageBudget.ts"
 import type { NodeLimits } from "../../shared/NodeLimits.ts"
 import type * as RepairPolicy from "../RepairPolicy.ts"
 import type * as Topology from "../Topology.ts"
-import type { LogName } from "./Gossip.ts"
+import type { Packing } from "./Gossip.ts"
 import * as Logs from "./Logs.ts"
+import { make as newPeer, type Peer } from "./Progress.ts"
 import { type Action, nameOf, type Scheduled, type Timer, type TimerName } from "./ReplicaEvent.ts"
 
 export interface Common {
@@ -46,41 +48,19 @@ export interface Settings {
   readonly hasSnapshots: boolean
   /** Whether each push asks one of its receivers to confirm the items at once. */
   readonly wantsConfirmation: boolean
-  /** Whether a catch-up needs all peers, because any one peer may be the last holder of a confirmed item. */
-  readonly needsEveryPeer?: boolean
-  /** Whether every push reports all logs (the view), because the application waits until all nodes agree on them. */
-  readonly pushesViews?: boolean
+  /**
+   * What ends a catch-up (see `CatchUp`): the items of a `majority`, the default; those of `all peers`, if any one peer
+   * may be the last holder of a confirmed item; or those and a `settled view`, if the application hides items before.
+   */
+  readonly recovery?: "majority" | "all peers" | "settled view"
+  /** Whether the application waits until all nodes agree on the logs (the view), so every push reports all logs. */
+  readonly awaitsSettling?: boolean
+  /** A shorter form of items, for the messages of a large cluster. Otherwise a replica never looks into an item. */
+  readonly packing?: Packing
   /** The node's limits, for those that have no field of their own here. */
   readonly limits: NodeLimits
   readonly millis: ReturnType<typeof RepairPolicy.millisOf>
 }
-
-/** This replica's knowledge of a peer, like `Progress` in Raft. All of it is forgotten when the peer restarts. */
-export interface Peer {
-  readonly id: NodeId
-  readonly index: number
-  /** The peer's last report: how many items it has of each log, and the id of its view (its list of logs). */
-  have: Logs.Counts
-  view: Logs.ViewId | undefined
-  /** The last view that the peer has sent in full, and the id of the last view that it has been sent in full. */
-  receivedView: Logs.View | undefined
-  sentView: Logs.ViewId | undefined
-  /** The time at which the peer was last told how many items all nodes have (the stable counts). */
-  sentStableAt: number
-  /** Why the peer was asked for a reply, if it has sent nothing since. */
-  asked: Reason | undefined
-  /** For `CatchUp`: the peer's first counts that name this node's current log, and so were sent after its start. */
-  firstReport: Logs.Counts | undefined
-  /** For `HubWatch`: whether the topology avoids the peer, because it did not reply although others depend on it. */
-  isSuspected: boolean
-  /** For `Settling`: the id of the last view of which the peer has reported that all nodes share it. */
-  settled: Logs.ViewId | undefined
-  /** For `Offers`: the number of this node's current offer to send the peer missing items. Older offers are void. */
-  offer: number
-}
-
-/** Why a node asks. After a `loss`, items in the reply were lost. Otherwise they may just have been in flight. */
-export type Reason = "loss" | "other"
 
 /** The state of a replica that knows only its own empty log. */
 export const make = (settings: Settings, incarnation: Incarnation, seed: number, now: number): Common => {
@@ -107,37 +87,7 @@ export const appendedCount = ({ logs, own }: Common): number =>
 export const reportedCount = ({ logs, own }: Common, position: Logs.Position): number =>
   position === own.at(-1) ? logs.all[position]!.pushed : logs.all[position]!.count
 
-/**
- * Returns the position of the log with this name, and adds the log if it is new. If it is a newer log of a peer, the
- * peer has restarted and may have lost everything, so its earlier reports are forgotten.
- */
-export const learn = (replica: Common, name: LogName): Logs.Position => {
-  const [node] = name
-  const newest = replica.logs.newest[node]
-  const position = Logs.positionOf(replica.logs, name)
-  const peer = peerAt(replica, node)
-  if (peer !== undefined && newest !== undefined && newest !== replica.logs.newest[node]) {
-    Object.assign(peer, newPeer(peer.id, peer.index))
-  }
-  return position
-}
-
 // The peers
-
-const newPeer = (id: NodeId, index: number): Peer => ({
-  id,
-  index,
-  have: [],
-  view: undefined,
-  receivedView: undefined,
-  sentView: undefined,
-  sentStableAt: -Infinity,
-  asked: undefined,
-  firstReport: undefined,
-  isSuspected: false,
-  settled: undefined,
-  offer: 0
-})
 
 export const peersOf = ({ peers }: Common): ReadonlyArray<Peer> => [...peers.values()]
 

@@ -7,12 +7,13 @@
  * `confirm`), the node asks all peers.
  */
 import type { NodeId } from "../../../protocol/NodeId.ts"
-import { appendedCount, emit, oneOf, type Peer, peersOf, startTimer } from "./Common.ts"
+import { appendedCount, emit, oneOf, peersOf, startTimer } from "./Common.ts"
 import { askAlways } from "./Message.ts"
 import * as Offers from "./Offers.ts"
+import { onAsked, type Peer } from "./Progress.ts"
 import * as Reports from "./Reports.ts"
 
-export interface Replica extends Reports.Replica {
+export interface Replica extends Offers.Replica {
   readonly confirmation: {
     /** How many of this node's items some peer has confirmed, and how many the application waits to see confirmed. */
     confirmed: number
@@ -26,9 +27,9 @@ export const make = (): Replica["confirmation"] => ({ confirmed: 0, awaited: 0, 
 
 /** Notes that the application waits until some peer has `count` of this node's items. */
 export const onWanted = (replica: Replica, count: number): void => {
-  const { awaited, confirmed } = replica.confirmation
-  if (count > confirmed) {
-    startTimer(replica, { _tag: "confirm" }, awaited > confirmed ? "if idle" : "restart")
+  const { awaited } = replica.confirmation
+  if (count > confirmed(replica)) {
+    startTimer(replica, { _tag: "confirm" }, awaited > confirmed(replica) ? "if idle" : "restart")
   }
   replica.confirmation.awaited = Math.max(awaited, count)
 }
@@ -45,7 +46,9 @@ export const chooseTarget = (replica: Replica, targets: ReadonlyArray<Peer>): Pe
     : undefined
 }
 
-export const unconfirmed = (replica: Replica): number => appendedCount(replica) - replica.confirmation.confirmed
+export const confirmed = ({ confirmation }: Replica): number => confirmation.confirmed
+
+export const unconfirmed = (replica: Replica): number => appendedCount(replica) - confirmed(replica)
 
 /**
  * Counts how many of this node's items a peer has. If the node has several logs, the items of a later log count only if
@@ -74,8 +77,8 @@ export const onTimer = (replica: Replica): void => {
 }
 
 /** Sends or offers a peer all items that it has not reported having, and asks it to reply with its counts. */
-export const request = (replica: Reports.Replica, peer: Peer): void => {
+export const request = (replica: Offers.Replica, peer: Peer): void => {
   const { parts, runs } = Offers.itemsOrOffer(replica, peer)
-  peer.asked = "other"
+  onAsked(peer, "other")
   Reports.send(replica, peer, runs, [...parts, askAlways])
 }

@@ -2,7 +2,7 @@
  * Adds items to the logs, and hands them to the application. It guarantees that each item is delivered once, and the
  * items of one log in their order: a duplicate is skipped, and an item behind a gap waits until the gap is filled.
  */
-import { emit, learn, ownLog } from "./Common.ts"
+import { emit, ownLog } from "./Common.ts"
 import * as Logs from "./Logs.ts"
 import type { Of } from "./ReplicaEvent.ts"
 import { limit, type Replica } from "./Truncation.ts"
@@ -17,13 +17,10 @@ export const append = (replica: Replica, item: Logs.Items[number]): void => {
 export const addRuns = (replica: Replica, runs: ReadonlyArray<Logs.Run>): boolean =>
   runs.map((run) => add(replica, run)).includes(true)
 
-/** Restores the logs from a journal. Their items are not pushed again: `Repair` finds those that a peer lacks. */
+/** Restores the logs from a journal. */
 export const recover = (replica: Replica, { includes, runs }: Of<"Started">): void => {
-  includes.forEach(([name, count]) => skip(replica, learn(replica, name), count))
-  runs.forEach(([name, first, items]) => add(replica, [learn(replica, name), first, items]))
-  for (const log of replica.logs.all) {
-    log.pushed = log.count
-  }
+  includes.forEach(([name, count]) => skip(replica, Logs.positionOf(replica.logs, name), count))
+  runs.forEach(([name, first, items]) => add(replica, [Logs.positionOf(replica.logs, name), first, items]))
 }
 
 /** Skips the first `count` items of a log, which a snapshot includes, and delivers buffered later items. */

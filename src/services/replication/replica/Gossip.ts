@@ -1,6 +1,7 @@
 /**
  * The message of replicas as it is on the wire: one flat record, whose optional fields make up the tagged parts that
- * `Message` decodes and explains. `test/services/replication/transcripts` has examples.
+ * `Message` decodes and explains. It is not a tagged union, because one message carries several parts under one report,
+ * and because nodes of earlier releases must understand it. `test/services/replication/transcripts` has examples.
  */
 import { Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
@@ -23,9 +24,20 @@ export const isReadable: (value: unknown) => boolean = Schema.is(Json)
 
 /**
  * A run: consecutive items of one log. It has the log's index in `have`, the number of the first item, the items, and
- * perhaps their causes (see `PackedCauses`).
+ * perhaps the numbers that a {@link Packing} has moved out of each item.
  */
 const Run = Schema.Tuple([Count, Count, Unchecked, Schema.optionalKey(Schema.Array(Schema.Array(Schema.Int)))])
+type Run = typeof Run.Type
+
+/** Shortens items that refer to logs, by referring to the report of their message instead. */
+export interface Packing {
+  refersToLogs(item: Schema.Json): boolean
+  pack(run: Run, reported: Reported): Run
+  unpack(run: Run, reported: Reported): ReadonlyArray<Schema.Json>
+}
+
+/** The logs that a message reports, with their counts, in the order of the message's `have`. */
+export type Reported = ReadonlyArray<readonly [node: string, incarnation: number, count: number]>
 
 /** A range of items without their values: the log's index in `have`, the first number, and the exclusive end. */
 const Range = Schema.Tuple([Count, Count, Count])
@@ -69,7 +81,7 @@ export const isSound = (message: Gossip, sender: number, receiver: number, nodes
   return (
     [from, ...forward].every((node) => node < nodes && node !== receiver) &&
     stable.length === have.length &&
-    runs.every(([log, , , causes]) => log < have.length && (causes?.every(isPairs) ?? true)) &&
+    runs.every(([log, , , packed]) => log < have.length && (packed?.every(isPairs) ?? true)) &&
     missing.every(([log]) => log < have.length) &&
     (typeof logs === "number" ||
       (logs.length === have.length &&

@@ -6,10 +6,11 @@
  * not reported to the next hub. Any message from the old hub ends the suspicion.
  */
 import { isAhead } from "../VersionVector.ts"
-import { emit, oneOf, type Peer, peersOf, roleOf, startTimer } from "./Common.ts"
+import { emit, oneOf, peersOf, roleOf, startTimer } from "./Common.ts"
 import * as Confirmation from "./Confirmation.ts"
 import type { Counts } from "./Logs.ts"
 import * as Offers from "./Offers.ts"
+import { onSuspected, type Peer } from "./Progress.ts"
 import * as Push from "./Push.ts"
 import * as Reports from "./Reports.ts"
 
@@ -52,7 +53,7 @@ export const onTimer = (replica: Replica): void => {
  * lacks. Long items are only offered (see `Offers`), because a hub on a slow link is suspected again and again.
  */
 const suspect = (replica: Replica, hub: Peer): void => {
-  hub.isSuspected = true
+  onSuspected(hub)
   const { targets } = roleOf(replica)
   if (Offers.itemsOrOffer(replica, hub).parts.length === 0) {
     Push.rewind(replica, hub.have)

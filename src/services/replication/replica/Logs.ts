@@ -9,7 +9,7 @@
  *   all logs, and would become longer with every restart. Even without restarts, that doubles the traffic of 3d.
  * - If all nodes are in the same view, they have the same items of the closed logs.
  */
-import type { Brand, Schema } from "effect"
+import type { Brand, Schema, Types } from "effect"
 import { estimateLength } from "../../../protocol/JsonText.ts"
 import type { Incarnation } from "../../shared/Incarnation.ts"
 import { murmurMix } from "../../shared/hash.ts"
@@ -19,15 +19,15 @@ import type { NodeLimits } from "../../shared/NodeLimits.ts"
 /** The index of a log in `Logs.all`. It differs from node to node, so messages refer to logs in another way. */
 export type Position = Brand.Branded<number, "Position">
 
-/** A log. Its items are numbered from 0. */
+/** A log. Its items are numbered from 0. Only this file changes it, but `Push` and `Truncation` each move one mark. */
 export interface Log {
   readonly position: Position
   readonly node: number
   readonly incarnation: Incarnation
   /** How many items of this log the replica has received without a gap, including items that it has since dropped. */
-  count: number
+  readonly count: number
   /** How many items at the beginning of the log the replica has dropped from memory. */
-  start: number
+  readonly start: number
   /** How many items at the beginning of the log the replica has pushed to its targets, or need not push. */
   pushed: number
   /** How many items of this log all nodes have, as far as this replica knows. */
@@ -35,9 +35,9 @@ export interface Log {
   /** The items from `start` on. Those beyond `count` arrived early, with holes between them. */
   readonly items: Array<Schema.Json>
   /** The estimated number of characters in the items from `start` to `count`. */
-  characters: number
+  readonly characters: number
   /** The estimated number of characters in the items that have arrived after a gap, since the log last had no gap. */
-  earlyCharacters: number
+  readonly earlyCharacters: number
 }
 
 /** A count of items for each log, in the order of `Logs.all`. Counts that are missing at the end are 0. */
@@ -111,7 +111,13 @@ export const positionOf = (logs: Logs, [node, incarnation]: LogName): Position =
 }
 
 /** Drops the items of a closed log that have arrived early, behind a gap. */
-export const dropEarly = (log: Log): void => void (log.items.length = log.count - log.start)
+const dropEarly = (log: Log): void => void (log.items.length = log.count - log.start)
+
+/** Ends a closed log of which all nodes have the same items. */
+export const seal = (log: Log): void => {
+  log.stable = log.count
+  dropEarly(log)
+}
 
 export const isClosed = ({ all, newest }: Logs, position: Position): boolean => newest[all[position]!.node] !== position
 
@@ -135,7 +141,7 @@ export const append = (log: Log, item: Schema.Json): void => {
   countNext(log)
 }
 
-const countNext = (log: Log): void => {
+const countNext = (log: Types.Mutable<Log>): void => {
   log.characters += estimateLength(log.items[log.count - log.start])
   log.count += 1
 }
@@ -165,7 +171,7 @@ export const add = (
   items: Items,
   limits: NodeLimits
 ): readonly [first: number, items: Items] => {
-  const log = logs.all[position]!
+  const log: Types.Mutable<Log> = logs.all[position]!
   if (log.items.length === log.count - log.start) {
     log.earlyCharacters = 0
   }
@@ -204,7 +210,7 @@ export const isTombstone = (item: Schema.Json, log: LogName, seq: number): boole
 
 /** Treats the first `count` items of a log as received and dropped, because a merged snapshot includes them. */
 export const skip = (logs: Logs, position: Position, count: number): void => {
-  const log = logs.all[position]!
+  const log: Types.Mutable<Log> = logs.all[position]!
   drop(log, count)
   log.count = count
   log.pushed = Math.max(log.pushed, count)
@@ -214,7 +220,7 @@ export const skip = (logs: Logs, position: Position, count: number): void => {
 }
 
 /** Drops the items of a log whose numbers are below `before`. */
-export const drop = (log: Log, before: number): void => {
+export const drop = (log: Types.Mutable<Log>, before: number): void => {
   for (const item of log.items.splice(0, before - log.start).slice(0, log.count - log.start)) {
     log.characters -= estimateLength(item)
   }

@@ -6,26 +6,16 @@
  * and its view. This file translates those indexes, so the mechanisms refer to a log by its `Position` at this replica.
  */
 import * as MessageBudget from "../../shared/MessageBudget.ts"
-import { budgetOf, type Common, learn, type Peer, reportedCount } from "./Common.ts"
-import type { Gossip } from "./Gossip.ts"
+import { budgetOf, type Common, ownLog, reportedCount } from "./Common.ts"
+import type { Gossip, Reported } from "./Gossip.ts"
 import * as Logs from "./Logs.ts"
 import type { Counts, Position, Range, Run, View } from "./Logs.ts"
-import * as PackedCauses from "./PackedCauses.ts"
+import type { Peer, Report } from "./Progress.ts"
 
 export interface Message {
   readonly report: Report
   readonly runs: ReadonlyArray<Run>
   readonly parts: ReadonlyArray<Part>
-}
-
-/** What a message says about its sender. `Gossip` explains the fields. */
-export interface Report {
-  readonly view: View
-  readonly have: Counts
-  readonly stable: Counts | undefined
-  readonly isSettled: boolean
-  /** How the message was sent: to this node alone, as a short push, or to many nodes, of which one forwards it. */
-  readonly route: "direct" | "brief" | "to forward" | "forwarded"
 }
 
 export type Part =
@@ -52,39 +42,33 @@ export const askIfDifferent: Of<"Ask"> = { _tag: "Ask", when: "difference" }
 
 // Decoding
 
-/** Decodes a peer's message, or returns the reason to ignore it. Either way, it adds the logs that are named. */
+/** Decodes a message in `view`, whose counts are those of the logs at `positions`, or returns the reason to drop it. */
 export const decode = (
   replica: Common,
   peer: Peer,
-  gossip: Gossip
-): Message | "unknown view" | "earlier incarnation" | "wrong number of counts" | "too many items" => {
-  const { logs, own } = replica
+  gossip: Gossip,
+  view: View,
+  positions: ReadonlyArray<Position>
+): Message | string => {
+  const { logs, own, settings } = replica
   const { brief, forward, from, runs, settled = false } = gossip
-  const named = typeof gossip.logs === "number" ? undefined : gossip.logs.map((name) => learn(replica, name))
-  const view = named === undefined ? findView(logs, peer, gossip) : Logs.viewOf(logs, named, gossip.have)
-  if (named !== undefined && !brief) {
-    peer.receivedView = view
-  }
-  if (view === undefined) {
-    return "unknown view"
-  }
-  if (!view.current.includes(logs.newest[peer.index]!)) {
-    return "earlier incarnation"
-  }
-  const positions = named ?? view.current
   if (positions.length !== gossip.have.length) {
-    return "wrong number of counts"
+    return `Dropped a message of ${peer.id}, which is from another cluster`
   }
   const have = align(logs, positions, gossip.have, brief ? peer.have.entries() : view.closed)
   if (own.some((position) => have[position]! > logs.all[position]!.count)) {
-    return "too many items"
+    return `Dropped a message: ${peer.id} reports more items of this node than there are`
   }
   const stable = gossip.stable && align(logs, positions, gossip.stable)
   const route = brief ? "brief" : from !== undefined ? "forwarded" : forward !== undefined ? "to forward" : "direct"
-  const reported = runs.some(([, , , causes]) => causes) ? reportedLogs(replica, positions, gossip.have) : undefined
+  const reported = runs.some(([, , , packed]) => packed) ? reportedLogs(replica, positions, gossip.have) : undefined
   return {
     report: { view, have, stable, isSettled: settled, route },
-    runs: runs.map((run) => [positions[run[0]]!, run[1], reported ? PackedCauses.unpack(run, reported) : run[2]]),
+    runs: runs.map((run) => [
+      positions[run[0]]!,
+      run[1],
+      (reported && settings.packing?.unpack(run, reported)) ?? run[2]
+    ]),
     parts: decodeParts(logs, positions, gossip)
   }
 }
@@ -104,10 +88,6 @@ const decodeParts = (logs: Logs.Logs, positions: ReadonlyArray<Position>, gossip
   }
   return offer === undefined ? parts : [...parts, { _tag: "Offer", number: offer }]
 }
-
-/** Looks up the view that a message names by id, among the views that this node or the peer has recently reported. */
-const findView = (logs: Logs.Logs, peer: Peer, { logs: id }: Gossip): View | undefined =>
-  [Logs.currentView(logs), peer.receivedView, ...logs.reported].find((view) => view?.id === id)
 
 /** Reorders a message's counts, and the counts of `others`, into the order of this replica's logs. */
 const align = (
@@ -133,8 +113,8 @@ export const encode = (
   parts: ReadonlyArray<Part>,
   report: { readonly isInFull: boolean; readonly hasStable: boolean; readonly isSettled: boolean }
 ): Gossip => {
-  const { logs } = replica
-  const { id, current } = Logs.reportView(logs, replica.settings.limits)
+  const { logs, settings } = replica
+  const { id, current } = Logs.reportView(logs, settings.limits)
   // A message with only a view's id can refer only to current logs, so items of a closed log need the full view.
   const isClosed = ([position]: Range | Run) => Logs.isClosed(logs, position)
   const isInFull =
@@ -146,11 +126,12 @@ export const encode = (
   const indexed: Gossip["runs"] = isInFull
     ? runs
     : runs.map(([position, ...run]) => [current.indexOf(position), ...run])
-  const reported = abbreviates(replica) && hasCauses(runs) ? reportedLogs(replica, positions, have) : undefined
+  const reported =
+    abbreviates(replica) && refersToLogs(replica, runs) ? reportedLogs(replica, positions, have) : undefined
   const gossip: Gossip = {
     logs: isInFull ? logs.all.map(Logs.nameOf) : id,
     have,
-    runs: reported === undefined ? indexed : indexed.map((run) => PackedCauses.pack(run, reported)),
+    runs: reported === undefined ? indexed : indexed.map((run) => settings.packing!.pack(run, reported)),
     ...(report.hasStable && { stable: positions.map((position) => logs.all[position]!.stable) }),
     ...(report.isSettled && { settled: true })
   }
@@ -173,22 +154,21 @@ const encodePart = (part: Part, positions: ReadonlyArray<Position>): Partial<Gos
 }
 
 /** Encodes a push with only the count of this node's own log. Undefined if the items refer to other logs. */
-export const encodeBrief = (own: Logs.Log, runs: ReadonlyArray<Run>): Gossip | undefined =>
-  runs.some(([position]) => position !== own.position) || hasCauses(runs)
+export const encodeBrief = (replica: Common, runs: ReadonlyArray<Run>): Gossip | undefined => {
+  const own = ownLog(replica)
+  return runs.some(([position]) => position !== own.position) || refersToLogs(replica, runs)
     ? undefined
     : { logs: [Logs.nameOf(own)], have: [own.pushed], runs: runs.map(([, ...run]) => [0, ...run]), brief: true }
+}
 
-/** Whether pushes are abbreviated, because the cluster is so large that counts and causes would be most of a push. */
+/** Whether pushes are abbreviated, because the cluster is so large that a push would consist mostly of counts. */
 export const abbreviates = ({ peers, settings }: Common): boolean =>
   settings.limits.markIfReached("abbreviatedPeers", peers.size)
 
-const hasCauses = (runs: ReadonlyArray<Run>): boolean => runs.some(([, , items]) => items.some(PackedCauses.hasCauses))
+const refersToLogs = ({ settings: { packing } }: Common, runs: ReadonlyArray<Run>): boolean =>
+  packing !== undefined && runs.some(([, , items]) => items.some(packing.refersToLogs))
 
-const reportedLogs = (
-  { logs, settings }: Common,
-  positions: ReadonlyArray<Position>,
-  have: Counts
-): PackedCauses.Reported =>
+const reportedLogs = ({ logs, settings }: Common, positions: ReadonlyArray<Position>, have: Counts): Reported =>
   positions.map((position, index) => {
     const { incarnation, node } = logs.all[position]!
     return [settings.nodeIds[node]!, incarnation, have[index]!]

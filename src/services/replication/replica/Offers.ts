@@ -16,37 +16,54 @@
  * long transfer continues at the speed of the link. A node accepts the offers of one peer at a time.
  */
 import * as MessageBudget from "../../shared/MessageBudget.ts"
-import type { Common, Peer, Reason } from "./Common.ts"
+import type { Common } from "./Common.ts"
 import * as Logs from "./Logs.ts"
 import { batchesOf, type Message, type Of, type Part } from "./Message.ts"
+import type { Peer, Reason } from "./Progress.ts"
 import * as Reports from "./Reports.ts"
 import * as Truncation from "./Truncation.ts"
 
 export interface Replica extends Reports.Replica, Truncation.Replica {
-  /** The last accepted offer: its sender, the sender's log and counts at that time, and when it last brought items. */
-  transfer: { from: Peer; log: Logs.Position; upTo: Logs.Counts; progressAt: number } | undefined
+  readonly offers: {
+    /** For each peer, the number of this node's current offer to send it missing items. Older offers are void. */
+    readonly numbers: Array<number>
+    /** The last accepted offer: its sender, the sender's log and counts then, and when it last brought items. */
+    transfer: { from: Peer; log: Logs.Position; upTo: Logs.Counts; progressAt: number } | undefined
+  }
 }
+
+export const make = ({ settings }: Common): Replica["offers"] => ({
+  numbers: settings.nodeIds.map(() => 0),
+  transfer: undefined
+})
+
+export const forget = ({ offers }: Replica, peer: Peer): void => void (offers.numbers[peer.index] = 0)
 
 // The sender's side
 
 /** The items that a peer lacks, as far as they fit into one short message, and an offer if those are not all. */
-export const itemsOrOffer = (replica: Common, peer: Peer): Omit<Message, "report"> => {
+export const itemsOrOffer = (replica: Replica, peer: Peer): Omit<Message, "report"> => {
   const ranges = replica.logs.all.map(({ count, position }): Logs.Range => [position, peer.have[position] ?? 0, count])
   const [runs = [], more] = batchesOf(replica, ranges, 2)
   const isLong = MessageBudget.isLong(replica.settings.limits, runs)
-  return { runs: isLong ? [] : runs, parts: isLong || more ? [{ _tag: "Offer", number: peer.offer }] : [] }
+  return { runs: isLong ? [] : runs, parts: isLong || more ? [offerTo(replica, peer)] : [] }
 }
+
+const offerTo = ({ offers }: Replica, peer: Peer): Of<"Offer"> => ({
+  _tag: "Offer",
+  number: offers.numbers[peer.index]!
+})
 
 /** Sends a peer the `missing` items that it named when it accepted the current offer, and then makes the next offer. */
 export const onAccept = (replica: Replica, peer: Peer, { missing, number }: Of<"Accept">): void => {
-  if (number === peer.offer) {
-    peer.offer += 1
+  if (number === offerTo(replica, peer).number) {
+    replica.offers.numbers[peer.index] = number + 1
     Truncation.onServed(replica)
     // Several batches are sent at once, because on a slow network a round trip for each batch would take too long.
     const batches = batchesOf(replica, missing)
     for (const runs of batches) {
       const answer: Array<Part> = runs === batches[0] ? [{ _tag: "Answer" }] : []
-      const offer: Array<Part> = runs === batches.at(-1) ? [{ _tag: "Offer", number: peer.offer }] : []
+      const offer = runs === batches.at(-1) ? [offerTo(replica, peer)] : []
       Reports.send(replica, peer, runs, [...answer, ...offer])
     }
   }
@@ -64,18 +81,18 @@ export const onOffer = (replica: Replica, peer: Peer, number: number, reason: Re
   const missing = Logs.missing(logs, peer.have, settings.maxItems)
   if (missing.length > 0) {
     const progressAt = running?.from === peer ? running.progressAt : now
-    replica.transfer = { from: peer, log: logs.newest[peer.index]!, upTo: peer.have, progressAt }
+    replica.offers.transfer = { from: peer, log: logs.newest[peer.index]!, upTo: peer.have, progressAt }
     Reports.ask(replica, peer, { _tag: "Accept", number, missing }, reason)
   }
 }
 
 /** Records that a transfer from this peer has brought new items, so that it does not count as stalled. */
-export const onNewItems = ({ now, transfer }: Replica, peer: Peer): void => {
+export const onNewItems = ({ now, offers: { transfer } }: Replica, peer: Peer): void => {
   if (transfer?.from === peer) {
     transfer.progressAt = now
   }
 }
 
 /** The last transfer, if this node still lacks some of its items. It ends if its sender restarts, and may lose them. */
-export const runningTransfer = ({ logs, transfer }: Replica): Replica["transfer"] =>
+export const runningTransfer = ({ logs, offers: { transfer } }: Replica): Replica["offers"]["transfer"] =>
   transfer && !Logs.isClosed(logs, transfer.log) && Logs.isBehind(logs, transfer.upTo) ? transfer : undefined

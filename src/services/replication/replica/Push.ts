@@ -4,11 +4,13 @@
  */
 import { Struct } from "effect"
 import type { News } from "../Flush.ts"
-import { collectorOf, type Common, emit, oneOf, type Peer, type Role, roleOf, someOf } from "./Common.ts"
+import * as Collector from "./Collector.ts"
+import { type Common, emit, oneOf, type Role, roleOf, someOf } from "./Common.ts"
 import * as Confirmation from "./Confirmation.ts"
 import { type Gossip, isReadable } from "./Gossip.ts"
 import * as Logs from "./Logs.ts"
 import { abbreviates, askAlways, batchesOf } from "./Message.ts"
+import type { Peer } from "./Progress.ts"
 import * as Reports from "./Reports.ts"
 
 export interface Replica extends Confirmation.Replica {
@@ -43,6 +45,15 @@ export const hasNewView = ({ flushedView, logs, peers }: Replica): boolean =>
 /** Makes the next push repeat all items after these counts. */
 export const rewind = ({ logs }: Replica, counts: Logs.Counts): void =>
   logs.all.forEach((log) => (log.pushed = Math.min(log.pushed, counts[log.position] ?? 0)))
+
+/** Makes the next push, which it schedules, repeat all items of one of this node's logs. */
+export const repeat = (replica: Replica, log: Logs.Log): void => {
+  log.pushed = 0
+  schedule(replica, "own")
+}
+
+/** The items from a journal are not pushed again: `Repair` finds those that a peer lacks. */
+export const onRecovered = ({ logs }: Replica): void => logs.all.forEach((log) => (log.pushed = log.count))
 
 /** Sends the items that are new since the last push to the targets of the topology. Returns whether it sent any. */
 export const push = (replica: Replica): boolean => {
@@ -81,8 +92,8 @@ const sendToEach = (replica: Replica, role: Role, fresh: Ranges, asked: Peer | u
   const needed = fresh.filter(([position]) => role.isRedundant?.(settings.nodeIds[logs.all[position]!.node]!) !== true)
   const spares = needed.length < fresh.length ? someOf(replica, role.targets, maxSpares) : []
   // Relays need each other's counts. Other nodes report them to one target per push, and `Repair` finds further losses.
-  const isBrief = !role.relays && settings.pushesViews !== true && abbreviates(replica)
-  const informed = isBrief ? (asked ?? nextInformed(replica, role.targets)) : undefined
+  const isBrief = !role.relays && settings.awaitsSettling !== true && abbreviates(replica)
+  const informed = isBrief ? (asked ?? Collector.toInform(replica) ?? oneOf(replica, role.targets)) : undefined
   for (const target of role.targets) {
     const lacking = (spares.includes(target) ? fresh : needed)
       .filter(([position]) => position !== logs.newest[target.index])
@@ -100,12 +111,6 @@ const sendToEach = (replica: Replica, role: Role, fresh: Ranges, asked: Peer | u
 
 /** The number of targets to which a node relays items that they should already have received directly. */
 const maxSpares = 4
-
-/** Chooses the target that gets a full report: the collector if a report to it is soon due, or else a random one. */
-const nextInformed = (replica: Replica, targets: ReadonlyArray<Peer>): Peer => {
-  const isSoonDue = replica.now - replica.reports.collectedAt >= replica.settings.millis.reportAfter / 2
-  return (isSoonDue ? collectorOf(replica) : undefined) ?? oneOf(replica, targets)
-}
 
 /** Sends all targets the same messages, in two steps: to one node of each branch, which forwards them to the others. */
 const multicast = (replica: Replica, { branches = 1, targets }: Role, fresh: Ranges, asks: boolean): void => {

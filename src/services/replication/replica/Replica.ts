@@ -4,7 +4,8 @@
  *
  * Every node appends its items to a log of its own, and every message reports how many items its sender has of each
  * log. `Push` sends an item once. If that fails, the counts show the gap, and `Repair` fetches the item from any node
- * that has it. A node that restarts opens a new log (`Restarts`), and gets the old logs back by `CatchUp`.
+ * that has it. A node that restarts opens a new log (`Restarts`), and gets the old logs back by `CatchUp`. The header
+ * of `Delivery` has the argument for safety, and that of `Repair` the argument for liveness.
  *
  * This file only routes events. Each mechanism has its state and its timers in its own file, whose header says which
  * guarantee depends on it. `docs/replication.md` explains the protocol and its terms.
@@ -12,14 +13,17 @@
 import type { Incarnation } from "../../shared/Incarnation.ts"
 import { invariant } from "../../shared/invariant.ts"
 import * as CatchUp from "./CatchUp.ts"
+import * as Collector from "./Collector.ts"
 import * as Common from "./Common.ts"
 import * as Confirmation from "./Confirmation.ts"
 import * as Delivery from "./Delivery.ts"
+import * as FollowUp from "./FollowUp.ts"
 import { isSound } from "./Gossip.ts"
 import * as HubWatch from "./HubWatch.ts"
 import * as Logs from "./Logs.ts"
 import * as Message from "./Message.ts"
 import * as Offers from "./Offers.ts"
+import * as Progress from "./Progress.ts"
 import * as Push from "./Push.ts"
 import * as Repair from "./Repair.ts"
 import { type Action, type Event, nameOf, type Of, type Timer } from "./ReplicaEvent.ts"
@@ -30,21 +34,25 @@ import * as Snapshots from "./Snapshots.ts"
 import * as Truncation from "./Truncation.ts"
 
 /** The state of all mechanisms at one node. */
-export interface Replica extends CatchUp.Replica, HubWatch.Replica, Offers.Replica, Repair.Replica {}
+export interface Replica extends CatchUp.Replica, FollowUp.Replica, HubWatch.Replica, Repair.Replica {}
 
 /** A replica that knows only its own empty log. */
-export const make = (settings: Common.Settings, incarnation: Incarnation, seed: number, now: number): Replica => ({
-  ...Common.make(settings, incarnation, seed, now),
-  reports: Reports.make(now),
-  confirmation: Confirmation.make(),
-  repair: Repair.make(),
-  catchUp: CatchUp.make(),
-  truncation: Truncation.make(now),
-  hubWatch: HubWatch.idle,
-  flushedView: undefined,
-  settledView: undefined,
-  transfer: undefined
-})
+export const make = (settings: Common.Settings, incarnation: Incarnation, seed: number, now: number): Replica => {
+  const common = Common.make(settings, incarnation, seed, now)
+  return {
+    ...common,
+    reports: Reports.make(common),
+    confirmation: Confirmation.make(),
+    repair: Repair.make(),
+    followUp: FollowUp.make(),
+    offers: Offers.make(common),
+    catchUp: CatchUp.make(common),
+    truncation: Truncation.make(common),
+    settled: Settling.make(common),
+    hubWatch: HubWatch.idle,
+    flushedView: undefined
+  }
+}
 
 /**
  * Handles an event at a time in milliseconds, which never decreases. Changes the replica in place, and returns the
@@ -75,7 +83,7 @@ const handle = (replica: Replica, event: Event): void => {
     case "Received":
       return onReceived(replica, event)
     case "Fetched":
-      return Snapshots.onFetched(replica, event)
+      return onFetched(replica, event)
     case "SnapshotServed":
       return Truncation.onServed(replica, event.characters)
     case "TimerFired":
@@ -86,13 +94,14 @@ const handle = (replica: Replica, event: Event): void => {
 
 const onStarted = (replica: Replica, journal: Of<"Started">): void => {
   Delivery.recover(replica, journal)
+  Push.onRecovered(replica)
   Restarts.reopenIfClosed(replica)
   if (replica.peers.size === 0) {
     Settling.settle(replica)
     Push.push(replica)
   } else {
     CatchUp.askPeers(replica)
-    Repair.compareWhenQuiet(replica)
+    Repair.postponeQuiet(replica)
   }
 }
 
@@ -110,8 +119,8 @@ const onTimer = (replica: Replica, timer: Timer): void => {
       return Repair.onQuietTimer(replica)
     case "period":
       return Repair.onPeriodTimer(replica)
-    case "repair":
-      return Repair.onRepairTimer(replica)
+    case "follow-up":
+      return FollowUp.onTimer(replica)
     case "start":
     case "catch up":
       return CatchUp.askPeers(replica)
@@ -126,37 +135,35 @@ const onReceived = (replica: Replica, { message: gossip, src }: Of<"Received">):
   }
   Push.forward(replica, sender, gossip)
   const peer = gossip.from === undefined ? sender : Common.peerAt(replica, gossip.from)!
-  const message = Message.decode(replica, peer, gossip)
-  Restarts.reopenIfClosed(replica)
-  switch (message) {
-    case "unknown view":
-      return Repair.onUnknownView(replica, peer)
-    case "earlier incarnation":
-      return Restarts.onEarlierIncarnation(replica, peer, gossip)
-    case "wrong number of counts":
-      return Common.warn(replica, `Dropped a message of ${peer.id}, which is from another cluster`)
-    case "too many items":
-      return Common.warn(replica, `Dropped a message: ${peer.id} reports more items of this node than there are`)
-    default:
-      return onMessage(replica, peer, message)
+  // Names and views are kept even from a message that is then ignored: they reveal restarts, and later ids mean them.
+  const named = typeof gossip.logs === "number" ? undefined : Restarts.learn(replica, gossip.logs)
+  const view = Reports.receiveView(replica, peer, gossip, named)
+  if (view === undefined) {
+    return Repair.onUnknownView(replica, peer)
   }
+  if (!view.current.includes(replica.logs.newest[peer.index]!)) {
+    return Restarts.onEarlierIncarnation(replica, peer, gossip)
+  }
+  const message = Message.decode(replica, peer, gossip, view, named ?? view.current)
+  return typeof message === "string" ? Common.warn(replica, message) : onMessage(replica, peer, message)
 }
 
-/** Applies a message from a peer's current incarnation. Each phase reads what the earlier phases wrote. */
-const onMessage = (replica: Replica, peer: Common.Peer, { parts, report, runs }: Message.Message): void => {
-  // 1. Record which items the peer has. That clears `peer.asked`, so the reason for the message is read first.
-  const reason = Repair.reasonFor(peer, parts)
-  Reports.record(replica, peer, report)
+/** Applies a message from a peer's current incarnation. */
+const onMessage = (replica: Replica, peer: Progress.Peer, { parts, report, runs }: Message.Message): void => {
+  // 1. Record which items the peer has. An answer has the reason of its request.
+  const asked = Progress.onReport(peer, report)
+  const reason = asked !== undefined && parts.some(({ _tag }) => _tag === "Answer") ? asked : "other"
+  Reports.onReport(replica, report)
   Confirmation.onReport(replica, peer)
 
   // 2. Deliver the items, and draw conclusions from the new counts of both nodes.
   const hasNewItems = Delivery.addRuns(replica, runs)
   Truncation.onReport(replica, report)
-  Settling.onReport(replica, peer)
-  CatchUp.endIfCaughtUp(replica)
+  Settling.onReport(replica, peer, report)
+  CatchUp.onReport(replica, peer, report)
   if (hasNewItems) {
     Offers.onNewItems(replica, peer)
-    Repair.onNewItems(replica, reason)
+    onNewItems(replica, reason)
     Push.onNewItems(replica)
   }
 
@@ -167,27 +174,44 @@ const onMessage = (replica: Replica, peer: Common.Peer, { parts, report, runs }:
   Repair.watchGap(replica, peer)
 }
 
-const onPart = (replica: Replica, peer: Common.Peer, part: Message.Part, reason: Common.Reason): void => {
+const onPart = (replica: Replica, peer: Progress.Peer, part: Message.Part, reason: Progress.Reason): void => {
   switch (part._tag) {
     case "Answer":
       return Snapshots.fetchIfBehind(replica, peer, part.dropped)
     case "Ask":
+      Reports.onAsk(replica, peer)
+      FollowUp.onAsk(replica, peer)
       return Repair.onAsk(replica, peer, part)
     case "Accept":
       // If this node has dropped the items since it offered them, the peer is told to fetch a snapshot.
       return Truncation.needsSnapshot(replica, peer)
-        ? Repair.onAsk(replica, peer, Message.askIfDifferent)
+        ? onPart(replica, peer, Message.askIfDifferent, reason)
         : Offers.onAccept(replica, peer, part)
     case "Offer":
       return Offers.onOffer(replica, peer, part.number, reason)
   }
 }
 
+const onFetched = (replica: Replica, snapshot: Of<"Fetched">): void => {
+  if (Snapshots.merge(replica, snapshot)) {
+    CatchUp.endIfCaughtUp(replica)
+    onNewItems(replica, "loss")
+  }
+}
+
+const onNewItems = (replica: Replica, reason: Progress.Reason): void => {
+  if (reason === "loss") {
+    FollowUp.onLostItems(replica)
+  }
+  Collector.onNewItems(replica)
+  Repair.postponeQuiet(replica)
+}
+
 /** Throws if a step has left the replica in a state that the protocol never reaches, whatever its peers send. */
 const checkInvariants = (replica: Replica): void => {
-  const { confirmation, logs, own } = replica
+  const { logs, own } = replica
   invariant(!Logs.isClosed(logs, own.at(-1)!), "a node appends to its newest log")
-  invariant(confirmation.confirmed <= Common.appendedCount(replica), "only appended items are confirmed")
+  invariant(Confirmation.unconfirmed(replica) >= 0, "only appended items are confirmed")
   for (const { count, items, pushed, stable, start } of logs.all) {
     invariant(start <= count && count <= start + items.length, "every counted item is kept or was dropped")
     invariant(pushed <= count && stable <= count, "only counted items are pushed or stable")

@@ -59,8 +59,13 @@ export type Action =
  */
 export type Timer = { readonly _tag: "flush" } | Scheduled
 export type Scheduled =
-  | { readonly _tag: "confirm" | "hub" | "quiet" | "period" | "repair" | "start" | "catch up" }
+  /** Convergence depends on the timers of `Repair`. */
+  | { readonly _tag: "quiet" | "period" }
   | { readonly _tag: "gap"; readonly peer: number }
+  /** These repeat a request while the application waits. */
+  | { readonly _tag: "confirm" | "catch up" }
+  /** These only make items arrive sooner. */
+  | { readonly _tag: "hub" | "follow-up" | "start" }
 
 /** The name of a timer. At most one timer of each name is running. */
 export const nameOf = (timer: Timer): TimerName => (timer._tag === "gap" ? `gap ${timer.peer}` : timer._tag)

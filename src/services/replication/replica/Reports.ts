@@ -1,18 +1,21 @@
 /**
- * Sends messages, and records the reports of peers. Unless it is brief, a message reports how many items of each log
- * its sender has. Every other mechanism relies on these counts: they are the protocol's only acknowledgement.
+ * Sends messages. Unless it is brief, a message reports how many items of each log its sender has. Every other
+ * mechanism relies on these counts: they are the protocol's only acknowledgement.
  *
  * A node sends each peer its view in full once, with the names of all logs, and afterwards only the view's id. If the
  * first message is lost, or the peer has restarted, the peer does not know the id, and asks.
  */
-import { collectorOf, emit, ownLog, type Peer, type Reason } from "./Common.ts"
+import { collectorOf, type Common, emit } from "./Common.ts"
 import type { Gossip } from "./Gossip.ts"
 import * as Logs from "./Logs.ts"
 import * as Message from "./Message.ts"
+import * as Progress from "./Progress.ts"
+import type { Peer, Reason, Report } from "./Progress.ts"
 import * as Settling from "./Settling.ts"
 
 export interface Replica extends Settling.Replica {
   readonly reports: {
+    readonly links: Array<Link>
     /** The id of the last view that was multicast in full. Even peers that have not reported are likely to know it. */
     multicastView: Logs.ViewId | undefined
     /** The time at which this node last reported to the collector (see `collectorOf`). */
@@ -20,7 +23,26 @@ export interface Replica extends Settling.Replica {
   }
 }
 
-export const make = (now: number): Replica["reports"] => ({ multicastView: undefined, collectedAt: now })
+/** What this node and a peer have told each other, so that messages need not repeat it. */
+interface Link {
+  /** The last view that the peer has sent in full, and the id of the last view that it has been sent in full. */
+  receivedView: Logs.View | undefined
+  sentView: Logs.ViewId | undefined
+  /** The time at which the peer was last told how many items all nodes have (the stable counts). */
+  sentStableAt: number
+}
+
+export const make = ({ now, settings }: Common): Replica["reports"] => ({
+  links: settings.nodeIds.map(newLink),
+  multicastView: undefined,
+  collectedAt: now
+})
+
+const newLink = (): Link => ({ receivedView: undefined, sentView: undefined, sentStableAt: -Infinity })
+
+export const forget = ({ reports }: Replica, peer: Peer): void => void (reports.links[peer.index] = newLink())
+
+export const sinceCollected = ({ now, reports }: Replica): number => now - reports.collectedAt
 
 type Runs = ReadonlyArray<Logs.Run>
 
@@ -28,11 +50,12 @@ type Runs = ReadonlyArray<Logs.Run>
 export const send = (replica: Replica, to: Peer, runs: Runs = [], parts: ReadonlyArray<Message.Part> = []): void => {
   const { logs, now, reports, settings } = replica
   const { id } = Logs.currentView(logs)
-  const isInFull = (to.view ?? reports.multicastView) !== id && to.sentView !== id
-  const hasStable = now - to.sentStableAt >= settings.millis.sendStableEvery
-  const isSettled = Settling.isSettled(replica) && to.settled !== id
-  to.sentView = id
-  to.sentStableAt = hasStable ? now : to.sentStableAt
+  const link = reports.links[to.index]!
+  const isInFull = (to.view ?? reports.multicastView) !== id && link.sentView !== id
+  const hasStable = now - link.sentStableAt >= settings.millis.sendStableEvery
+  const isSettled = Settling.isNewsTo(replica, to)
+  link.sentView = id
+  link.sentStableAt = hasStable ? now : link.sentStableAt
   reports.collectedAt = to === collectorOf(replica) ? now : reports.collectedAt
   const message = Message.encode(replica, runs, parts, { isInFull, hasStable, isSettled })
   emit(replica, { _tag: "Send", to: to.id, message })
@@ -40,13 +63,13 @@ export const send = (replica: Replica, to: Peer, runs: Runs = [], parts: Readonl
 
 /** Pushes items with only the count of this node's own log. If they refer to other logs, it sends a full report. */
 export const sendBriefly = (replica: Replica, to: Peer, runs: Runs): void => {
-  const message = Message.encodeBrief(ownLog(replica), runs)
+  const message = Message.encodeBrief(replica, runs)
   return message === undefined ? send(replica, to, runs) : emit(replica, { _tag: "Send", to: to.id, message })
 }
 
 /** Sends a peer a part that requests a reply, and notes the reason until the peer sends anything. */
 export const ask = (replica: Replica, peer: Peer, request: Message.Of<"Ask" | "Accept">, reason: Reason): void => {
-  peer.asked = reason
+  Progress.onAsked(peer, reason)
   send(replica, peer, [], [request])
 }
 
@@ -58,27 +81,37 @@ export const forMulticast = (replica: Replica, runs: Runs): Gossip => {
   return Message.encode(replica, runs, [], { isInFull, hasStable: true, isSettled: Settling.isSettled(replica) })
 }
 
+/** A peer that asks may have missed this replica's view, so the reply has it in full, unless the peer reports it. */
+export const onAsk = ({ reports }: Replica, peer: Peer): void => void (reports.links[peer.index]!.sentView = undefined)
+
 /** Makes the next message to a peer list all logs by name, because the peer may not know this replica's view. */
 export const sendViewAgain = ({ reports }: Replica, peer: Peer): void => {
-  peer.view = undefined
-  peer.sentView = undefined
+  Progress.forgetView(peer)
+  reports.links[peer.index]!.sentView = undefined
   reports.multicastView = undefined
 }
 
-/** Records what a message reports about its sender: its counts, its view, and that it is alive. */
-export const record = ({ own, reports }: Replica, peer: Peer, report: Message.Report): void => {
-  const { have, isSettled, route, view } = report
-  peer.have = have
-  peer.isSuspected = false
-  if (route === "brief") {
-    return
+/**
+ * The view of a peer's message. If the message has `named` its logs, the view is kept for the peer's later messages.
+ * Otherwise its id is looked up among the views that this node or the peer has recently reported.
+ */
+export const receiveView = (
+  { logs, reports }: Replica,
+  peer: Peer,
+  gossip: Gossip,
+  named: ReadonlyArray<Logs.Position> | undefined
+): Logs.View | undefined => {
+  const link = reports.links[peer.index]!
+  if (named === undefined) {
+    return [Logs.currentView(logs), link.receivedView, ...logs.reported].find((view) => view?.id === gossip.logs)
   }
-  peer.view = view.id
-  peer.settled = isSettled ? view.id : peer.settled
-  // A forwarded message does not show that the peer receives this node's messages.
-  peer.asked = route === "forwarded" ? peer.asked : undefined
-  reports.multicastView = route === "direct" ? reports.multicastView : view.id
-  if (view.current.includes(own.at(-1)!)) {
-    peer.firstReport ??= have
+  const view = Logs.viewOf(logs, named, gossip.have)
+  link.receivedView = gossip.brief ? link.receivedView : view
+  return view
+}
+
+export const onReport = ({ reports }: Replica, { route, view }: Report): void => {
+  if (route === "to forward" || route === "forwarded") {
+    reports.multicastView = view.id
   }
 }

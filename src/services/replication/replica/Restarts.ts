@@ -2,30 +2,57 @@
  * Keeps the items of a node's incarnations apart. A node that restarts without a disk does not know how many items it
  * had appended, so two different items could get the same number. Each start therefore opens a new log, which is named
  * by the time of the start, and closes the node's earlier logs. Peers accept messages of the newest incarnation only.
- *
- * That leaves one case for this file: a clock that was set back makes the new log look older than an earlier one.
  */
 import * as Incarnation from "../../shared/Incarnation.ts"
-import { type Common, learn, ownLog, type Peer } from "./Common.ts"
-import type { Gossip } from "./Gossip.ts"
+import * as CatchUp from "./CatchUp.ts"
+import { ownLog, peerAt } from "./Common.ts"
+import type { Gossip, LogName } from "./Gossip.ts"
+import * as Logs from "./Logs.ts"
+import * as Offers from "./Offers.ts"
+import * as Progress from "./Progress.ts"
 import * as Push from "./Push.ts"
 import * as Reports from "./Reports.ts"
+import * as Settling from "./Settling.ts"
+
+export interface Replica extends CatchUp.Replica, Push.Replica {}
 
 /**
- * Opens another log, with an even greater incarnation, if this node has an earlier log with a greater one. This check
- * follows every list of logs, even in a message that is then ignored: a node must never append to a log that it knows
- * to be closed.
+ * Adds the logs that a peer has named, and returns their positions. A newer log of a peer shows that the peer has
+ * restarted and may have lost everything, so each mechanism forgets what it knew about that peer.
  */
-export const reopenIfClosed = (replica: Push.Replica): void => {
+export const learn = (replica: Replica, names: ReadonlyArray<LogName>): ReadonlyArray<Logs.Position> => {
+  const { logs } = replica
+  const positions = names.map((name) => {
+    const [node] = name
+    const newest = logs.newest[node]
+    const position = Logs.positionOf(logs, name)
+    if (node !== replica.self && newest !== undefined && newest !== logs.newest[node]) {
+      const peer = peerAt(replica, node)!
+      Progress.forget(peer)
+      Reports.forget(replica, peer)
+      Offers.forget(replica, peer)
+      Settling.forget(replica, peer)
+      CatchUp.forget(replica, peer)
+    }
+    return position
+  })
+  reopenIfClosed(replica)
+  return positions
+}
+
+/**
+ * A clock that was set back makes this node's new log look older than an earlier one. A node must never append to a log
+ * that it knows to be closed, so it then opens another log, with an even greater incarnation.
+ */
+export const reopenIfClosed = (replica: Replica): void => {
   const { logs, own, peers, self } = replica
   const current = ownLog(replica)
   const newest = logs.all[logs.newest[self]!]!
   if (newest !== current) {
-    own.push(learn(replica, [self, Incarnation.above(current.incarnation, newest.incarnation)]))
+    own.push(Logs.positionOf(logs, [self, Incarnation.above(current.incarnation, newest.incarnation)]))
+    peers.forEach((peer) => CatchUp.forget(replica, peer))
     // The other nodes have ignored all items of this node's old log, so those items are pushed again.
-    current.pushed = 0
-    peers.forEach((peer) => (peer.firstReport = undefined))
-    Push.schedule(replica, "own")
+    Push.repeat(replica, current)
   }
 }
 
@@ -33,17 +60,9 @@ export const reopenIfClosed = (replica: Push.Replica): void => {
  * Replies to a request from an earlier incarnation of a peer. Usually the peer sent it before it restarted, and a reply
  * does no harm. But if the peer's clock was set back, the reply shows the peer that it has to open another log.
  */
-export const onEarlierIncarnation = (replica: Reports.Replica, peer: Peer, { ask }: Gossip): void => {
+export const onEarlierIncarnation = (replica: Reports.Replica, peer: Progress.Peer, { ask }: Gossip): void => {
   if (ask !== undefined) {
     Reports.sendViewAgain(replica, peer)
     Reports.send(replica, peer)
   }
 }
-
-/** How many earlier incarnations of this node are known. */
-export const count = ({ logs, own, self }: Common): number =>
-  logs.all.filter(({ node, position }) => node === self && !own.includes(position)).length
-
-/** The lowest incarnation among all logs that this replica knows, which dates the start of the cluster. */
-export const since = ({ logs }: Common): Incarnation.Incarnation =>
-  logs.all.reduce((earliest, { incarnation }) => Math.min(earliest, incarnation), Infinity)

@@ -2,9 +2,9 @@
  * Drops items from memory, without which a node's memory would grow with every item. An item is dropped once it is
  * _stable_, which means that all nodes have it, or once its log is too long. `Snapshots` helps a peer that lacks it.
  */
-import { type Common, type Peer, peersOf } from "./Common.ts"
+import { type Common, peersOf } from "./Common.ts"
 import * as Logs from "./Logs.ts"
-import type { Report } from "./Message.ts"
+import type { Peer, Report } from "./Progress.ts"
 
 export interface Replica extends Common {
   readonly truncation: {
@@ -16,7 +16,7 @@ export interface Replica extends Common {
   }
 }
 
-export const make = (now: number): Replica["truncation"] => ({
+export const make = ({ now }: Common): Replica["truncation"] => ({
   truncatedAt: now,
   servedAt: -Infinity,
   snapshotCharacters: 0
@@ -79,7 +79,3 @@ export const onServed = ({ now, truncation }: Replica, characters: number = trun
 /** Whether a peer lacks items that this replica has already dropped, so that only a snapshot can help it. */
 export const needsSnapshot = ({ logs }: Common, peer: Peer): boolean =>
   logs.all.some(({ position, start }) => (peer.have[position] ?? 0) < start)
-
-/** How many items this replica holds in memory. `reduce` skips the holes between items that arrived early. */
-export const retained = ({ logs }: Common): number =>
-  logs.all.reduce((sum, { items }) => items.reduce((count: number) => count + 1, sum), 0)

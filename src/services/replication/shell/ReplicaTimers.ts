@@ -63,7 +63,7 @@ const scheduleOf = (timer: Scheduled, repair: RepairPolicy.RepairPolicy): Schedu
   switch (timer._tag) {
     case "quiet":
       return Schedule.jittered(Schedule.concat(repair.quiet, RepairPolicy.standard.quiet))
-    case "repair":
+    case "follow-up":
       return Schedule.jittered(backOff(repair.gapAfter, repair.unrest))
     case "confirm":
     case "hub":

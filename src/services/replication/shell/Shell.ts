@@ -8,7 +8,7 @@
  */
 import { Clock, Deferred, Effect, type Option, Random, type Scope, TxRef } from "effect"
 import type { RpcError } from "../../../protocol/RpcError.ts"
-import { Durability, durably } from "../../storage/Durability.ts"
+import { Durability, type DurabilityLevel, durably } from "../../storage/Durability.ts"
 import * as Incarnation from "../../shared/Incarnation.ts"
 import { haltOnDefect } from "../../shared/Halt.ts"
 import { NodeLimits } from "../../shared/NodeLimits.ts"
@@ -22,21 +22,22 @@ import * as RepairPolicy from "../RepairPolicy.ts"
 import type { Settings } from "../replica/Common.ts"
 import * as Gossip from "../replica/Gossip.ts"
 import * as Replica from "../replica/Replica.ts"
-import type { Event } from "../replica/ReplicaEvent.ts"
+import type { Event, Of } from "../replica/ReplicaEvent.ts"
+import * as Status from "../replica/Status.ts"
 import type { Options, Origin } from "../ReplicationOptions.ts"
 import * as Application from "./Application.ts"
 import * as AtomicStep from "./AtomicStep.ts"
 import * as Backlog from "./Backlog.ts"
+import { packedCauses } from "./PackedCauses.ts"
 import * as ReplicaJournal from "./ReplicaJournal.ts"
 import * as ReplicaTimers from "./ReplicaTimers.ts"
 import * as StateTransfer from "./StateTransfer.ts"
 
 export interface Shell<A> {
-  /** The state of the protocol. Callers may read it, but must not change it. */
-  readonly replica: Replica.Replica
+  readonly status: Status.Status
   /** The log to which this node currently appends. */
   origin(): Origin
-  dispatch(event: Event): Effect.Effect<void>
+  dispatch(event: Of<"CatchUpWanted" | "ConfirmationWanted">): Effect.Effect<void>
   /** Runs `decide` and appends its item before any other fiber runs. If `decide` throws, only the caller dies. */
   appendIf<B>(decide: (origin: Origin) => readonly [B, Option.Option<A>]): Effect.Effect<B>
   /** How many of this node's items some peer has confirmed. */
@@ -58,20 +59,8 @@ export const make = Effect.fnUntraced(function* <A, S>(
   const scope = yield* Effect.scope
   const context = yield* Effect.context()
   const durability = yield* Durability
-  const limits = yield* NodeLimits
   const now = () => nowMillisUnsafe(clock)
-  const settings: Settings = {
-    nodeIds: node.nodeIds,
-    self: node.id,
-    topology: options.topology,
-    limits,
-    millis: RepairPolicy.millisOf(repair),
-    maxItems: options.repair?.maxItems ?? limits.gossipItems,
-    hasSnapshots: options.snapshots !== undefined,
-    pushesViews: options.settle !== undefined && options.atFlush !== undefined,
-    wantsConfirmation: durability === "replicated",
-    needsEveryPeer: durability === "replicated" || options.needsEveryPeer === true
-  }
+  const settings = settingsOf(options, node, durability, yield* NodeLimits)
   const replica = Replica.make(settings, yield* Incarnation.make, yield* Random.nextInt, now())
   const application = Application.make(options, node.nodeIds)
   const journal = durability === "synced" ? yield* ReplicaJournal.open(name, replica, application) : ReplicaJournal.none
@@ -168,7 +157,8 @@ export const make = Effect.fnUntraced(function* <A, S>(
   // The first step precedes any message. Its actions run only once the receivers below can handle the replies.
   const started = steps.start()
   if (hasOutputCommit && recovered !== undefined) {
-    // The disk has every item of this node that a peer has seen, so the node need not wait for its peers.
+    // The disk has every item of this node that a peer has seen, so the node need not wait for its peers. That
+    // assumes a disk that was never lost: a journal does not say whether it began after an earlier one.
     yield* Deferred.succeed(caughtUp, undefined)
   }
   yield* StateTransfer.serve(transfers)
@@ -176,11 +166,44 @@ export const make = Effect.fnUntraced(function* <A, S>(
   yield* node.receive(gossip, (message, { src }) => receive({ _tag: "Received", src, message }))
   yield* run(() => [undefined, started])
 
-  return { replica, origin: steps.origin, dispatch, appendIf, confirmed, caughtUp, admitUnsafe, sync }
+  return {
+    status: Status.of(replica),
+    origin: steps.origin,
+    dispatch,
+    appendIf,
+    confirmed,
+    caughtUp,
+    admitUnsafe,
+    sync
+  }
 })
 
 type Action = AtomicStep.Action
 type Send = Extract<Action, { _tag: "Send" }>
+
+const settingsOf = <A, S>(
+  options: Options<A, S>,
+  { id, nodeIds }: Node["Service"],
+  durability: DurabilityLevel,
+  limits: NodeLimits
+): Settings => {
+  const awaitsSettling = options.settle !== undefined && options.atFlush !== undefined
+  // With `replicated`, a node must hide nothing that it showed before its restart, and any one peer may hold that.
+  const fromPeers = awaitsSettling ? "settled view" : "all peers"
+  return {
+    nodeIds,
+    self: id,
+    topology: options.topology,
+    limits,
+    millis: RepairPolicy.millisOf(options.repair ?? RepairPolicy.standard),
+    maxItems: options.repair?.maxItems ?? limits.gossipItems,
+    hasSnapshots: options.snapshots !== undefined,
+    awaitsSettling,
+    wantsConfirmation: durability === "replicated",
+    recovery: durability === "replicated" ? fromPeers : options.needsEveryPeer === true ? "all peers" : "majority",
+    packing: packedCauses
+  }
+}
 
 /** Warns of nodes that started in the future. That harms only an application that derives times from incarnations. */
 const warnOfClocks = Effect.fnUntraced(function* (current: ReadonlyArray<Origin>) {

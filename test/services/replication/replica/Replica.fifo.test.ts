@@ -2,13 +2,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { ownLog } from "../../../../src/services/replication/replica/Common.ts"
 import * as Logs from "../../../../src/services/replication/replica/Logs.ts"
 import * as Offers from "../../../../src/services/replication/replica/Offers.ts"
-import * as Truncation from "../../../../src/services/replication/replica/Truncation.ts"
+import * as Status from "../../../../src/services/replication/replica/Status.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
 import { deliversEverything, dropsEverything, Fate } from "../../../support/services/replication/fates.ts"
 import * as Machines from "../../../support/services/replication/Machines.ts"
 import { defaultLimits } from "../../../../src/services/shared/NodeLimits.ts"
 
-const retained = ({ machines }: Machines.Machines) => machines.map(({ replica }) => Truncation.retained(replica))
+const retained = ({ machines }: Machines.Machines) => machines.map(({ replica }) => Status.of(replica).retained())
 
 describe("step", () => {
   it.prop(

@@ -1,0 +1,28 @@
+/**
+ * Keeps the collector (see `collectorOf`) supplied with this node's counts. Without it, there might be no node that has
+ * the reports of all nodes, so no item would become stable (`Truncation`), and no view would settle (`Settling`).
+ */
+import { collectorOf } from "./Common.ts"
+import type { Peer } from "./Progress.ts"
+import * as Reports from "./Reports.ts"
+import { isAwaited, isSettled } from "./Settling.ts"
+
+/** Sends a report that is due. An idle node asks instead (`toAsk`), but under load a node is never idle. */
+export const onNewItems = (replica: Reports.Replica): void =>
+  isDue(replica) ? Reports.send(replica, collectorOf(replica)!) : undefined
+
+/** The collector, if an idle node should ask it: a report is due, or the application waits for the view to settle. */
+export const toAsk = (replica: Reports.Replica): Peer | undefined => {
+  const collector = collectorOf(replica)
+  return isDue(replica) || (isAwaited(replica) && collector?.asked === undefined) ? collector : undefined
+}
+
+/** The collector, if a report to it is soon due, so that a push should carry that report. */
+export const toInform = (replica: Reports.Replica): Peer | undefined =>
+  Reports.sinceCollected(replica) >= replica.settings.millis.reportAfter / 2 ? collectorOf(replica) : undefined
+
+/** Whether the last report is old, and items are still kept or the view is unsettled. */
+const isDue = (replica: Reports.Replica): boolean =>
+  collectorOf(replica) !== undefined &&
+  Reports.sinceCollected(replica) >= replica.settings.millis.reportAfter &&
+  (!isSettled(replica) || replica.logs.all.some(({ items }) => items.length > 0))

@@ -1,0 +1,31 @@
+/** What an application may read of a running replica. `Replication` explains the values. */
+import type { Incarnation } from "../../shared/Incarnation.ts"
+import type { VersionVector } from "../VersionVector.ts"
+import { appendedCount, reportedCount } from "./Common.ts"
+import * as Confirmation from "./Confirmation.ts"
+
+export interface Status {
+  /** How many items this node has appended since it started, and whether a peer has the first `count` of them. */
+  appended(): number
+  isConfirmed(count: number): boolean
+  unconfirmed(): number
+  restarts(): number
+  since(): Incarnation
+  version(): VersionVector
+  retained(): number
+}
+
+export const of = (replica: Confirmation.Replica): Status => {
+  const { logs, own, peers, self, settings } = replica
+  return {
+    appended: () => appendedCount(replica),
+    isConfirmed: (count) => peers.size === 0 || count <= Confirmation.confirmed(replica),
+    unconfirmed: () => (peers.size === 0 ? 0 : Confirmation.unconfirmed(replica)),
+    restarts: () => logs.all.filter(({ node, position }) => node === self && !own.includes(position)).length,
+    since: () => logs.all.reduce((earliest, { incarnation }) => Math.min(earliest, incarnation), Infinity),
+    version: () =>
+      settings.nodeIds.map((_, node) => (node in logs.newest ? reportedCount(replica, logs.newest[node]!) : 0)),
+    // `reduce` skips the holes between items that arrived early.
+    retained: () => logs.all.reduce((sum, { items }) => items.reduce((count: number) => count + 1, sum), 0)
+  }
+}
