@@ -2,7 +2,7 @@
 import type { Schema } from "effect"
 import { CountedFault } from "../../explain/Evidence.ts"
 
-export * from "../../explain/Evidence.ts"
+export { CountedFault, Evidence, example, ofSmallest, select, type Setting } from "../../explain/Evidence.ts"
 
 /** @deprecated Use {@link CountedFault}, an element of `causes`. */
 export const Cause = CountedFault

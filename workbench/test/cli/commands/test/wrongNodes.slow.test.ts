@@ -39,6 +39,18 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers test", (it) =>
     })
   )
 
+  it.effect("prints the verdict of a run with many messages before it looks for the steps", () =>
+    Effect.gen(function* () {
+      const [out, progress] = [yield* temporaryDirectory, yield* SubscriptionRef.make(notStarted)]
+      const flags = "test append --simulated --seed 1 --time-limit 3 --no-shrink --out".split(" ")
+      const node = ["--bin", programNamed("mistakes"), "--", "files-keys-by-node"]
+      const { stderr } = yield* invoke([...flags, out, ...node]).pipe(withoutThreads(out))
+      assert.match(stderr, /^challenge append, seed 1 is invalid: .*incompatible-order/m)
+      yield* invoke([...flags, out, "--json", ...node]).pipe(withoutThreads(out, progress))
+      assert.isString((yield* SubscriptionRef.get(progress)).explaining)
+    })
+  )
+
   it.effect("names a flood once while one of several seeds is still running", () =>
     Effect.gen(function* () {
       const { stdout } = yield* test("3b --node-count 2 --time-limit 1 --recovery 4 --seeds 1..1", "floods")
