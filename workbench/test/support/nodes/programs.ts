@@ -5,7 +5,7 @@ import { basename, join } from "node:path"
 const folder = join(import.meta.dirname, "../../nodes")
 
 /** The paths of all programs. No two of them have the same name. */
-const programs: ReadonlyArray<string> = globSync(["wrong/*/*.mjs", "right/programs/*.mjs"], { cwd: folder })
+export const programs: ReadonlyArray<string> = globSync(["wrong/*/*.mjs", "right/programs/*.mjs"], { cwd: folder })
   .map((path) => join(folder, path))
   .toSorted()
 

@@ -43,7 +43,7 @@ const keeping = {
   )
 }
 
-/** Runs `torn-line.mjs`. */
+/** Runs `trusts-torn-line.mjs`. */
 const keepLines = (variant: string, settings: Omit<JudgedTest.Settings, "workload">) =>
   JudgedTest.run(
     { program: fixture("trusts-torn-line"), args: [variant] },

@@ -1,6 +1,6 @@
 // A node for broadcast that keeps each value in a line of a file. With the argument "trusting" it expects that every
 // line is whole, though a crash can leave a part of the last one.
-// `glomers test 3a --rate 200 --nemesis crash --nemesis-interval 0.5 --time-limit 2 -- trusting` finds crashed.
+// `glomers test 3a --nemesis crash --nemesis-interval 1 --time-limit 5 --seed 4 -- trusting` finds failed-after-crash.
 import fs from "node:fs"
 import { createInterface } from "node:readline"
 

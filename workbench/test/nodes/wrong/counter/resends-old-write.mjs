@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // A counter whose nodes each have a key in a store, by default lin-kv. A write that is not answered within 500 ms is
 // sent again, so an old one can arrive after a newer one and take it back.
-// `glomers test 4 --rate 20 --time-limit 5 --network ideal --interventions "delay n1 seq-kv 11 2000" -- seq-kv` finds final-read-unacceptable.
+// `glomers test 4 --nemesis "" --rate 20 --time-limit 3 --network ideal --interventions "delay n1 seq-kv 11 4000" --seed 1 -- seq-kv` finds final-read-unacceptable.
 import { Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
 
 const node = new Node()

@@ -1,5 +1,5 @@
 // Writes before each read and each addition to refresh its view of seq-kv, but always the same value.
-// `glomers test 4 --strict --rate 20 --time-limit 2 --seed 1` finds final-read-unacceptable.
+// `glomers test 4 --kv stale --rate 20 --time-limit 1` finds final-read-unacceptable.
 import { Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
 const node = new Node()
 async function total() {

@@ -1,5 +1,5 @@
 // Draws its ids at random from too small a range.
-// `glomers test 2 --time-limit 30 --seed 1` finds duplicated.
+// `glomers test 2 --strict --seed 0` finds duplicated.
 import { Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
 
 const node = new Node()

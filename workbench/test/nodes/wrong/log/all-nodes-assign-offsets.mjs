@@ -1,5 +1,5 @@
 // Both nodes assign offsets, and copy their records to each other.
-// `glomers test 5b --rate 100 --time-limit 1` finds inconsistent-offsets.
+// `glomers test 5b --rate 100 --latency 50 --time-limit 1` finds inconsistent-offsets.
 import { Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
 const node = new Node()
 const logs = {}

@@ -1,5 +1,5 @@
 // Asks lin-kv for every offset, which costs too many messages, and writes commits without compare-and-set.
-// `glomers test 5c --strict --rate 200 --latency 10 --time-limit 2` finds nonmonotonic-commit.
+// `glomers test 5c --strict --time-limit 1 --network ideal --interventions "delay n1 lin-kv 2 500" --operations '[{"time":0,"client":0,"f":"send","value":[["send","0",1]]},{"time":0,"client":0,"f":"assign","value":["0"]},{"time":0,"client":1,"f":"assign","value":["0"]},{"time":1e8,"client":1,"f":"poll","value":[["poll"]]},{"time":2e8,"client":0,"f":"send","value":[["send","0",2]]},{"time":3e8,"client":0,"f":"poll","value":[["poll"]]},{"time":9e8,"client":0,"f":"assign","value":["0"]}]'` finds lost-commit.
 import { Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
 
 const node = new Node()

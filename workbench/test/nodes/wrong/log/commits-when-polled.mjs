@@ -1,5 +1,5 @@
 // The first node has the logs, and commits the records of a poll before the client does.
-// `glomers test 5b --strict --rate 100 --latency 100 --concurrency 20 --time-limit 5` finds phantom-commit.
+// `glomers test 5b --strict --latency 100 --time-limit 2 --operations '[{"time":0,"client":0,"f":"send","value":[["send","0",1]]},{"time":0,"client":0,"f":"send","value":[["send","0",2]]},{"time":0,"client":1,"f":"assign","value":["0"]},{"time":1e9,"client":1,"f":"poll","value":[["poll"]]},{"time":1.15e9,"client":0,"f":"assign","value":["0"]}]'` finds phantom-commit.
 import { Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
 
 const node = new Node()

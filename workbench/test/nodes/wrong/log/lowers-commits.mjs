@@ -1,5 +1,5 @@
 // Lets a lower committed offset replace a higher one.
-// `glomers test 5b --strict --rate 200 --latency 20 --concurrency 20 --time-limit 3` finds nonmonotonic-commit.
+// `glomers test 5b --strict --latency 300 --time-limit 4 --operations '[{"time":0,"client":0,"f":"send","value":[["send","0",1]]},{"time":0,"client":0,"f":"assign","value":["0"]},{"time":0,"client":1,"f":"assign","value":["0"]},{"time":2e9,"client":0,"f":"send","value":[["send","0",2]]},{"time":2e9,"client":0,"f":"poll","value":[["poll"]]},{"time":1.7e9,"client":1,"f":"poll","value":[["poll"]]},{"time":3.5e9,"client":0,"f":"assign","value":["0"]}]'` finds lost-commit.
 import { Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
 
 const node = new Node()
