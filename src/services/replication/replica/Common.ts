@@ -1,7 +1,7 @@
 /**
  * The state that all mechanisms of a replica share: the logs, the peers and the current step. `Logs` and `Progress`
- * have the transitions of the first two. Each mechanism adds one field, which no other file touches, in a type
- * `Replica` that also says which other mechanisms it builds on.
+ * have the transitions of the first two. Each mechanism that needs more adds one field, which no other mechanism
+ * touches, in a type `Replica` that also says which other mechanisms it builds on.
  *
  * The state is changed in place, as in etcd's raft. Only `Replica.step` changes it, and only `AtomicStep` calls that.
  */
@@ -50,7 +50,7 @@ export interface Settings {
   readonly wantsConfirmation: boolean
   /**
    * What ends a catch-up (see `CatchUp`): the items of a `majority`, the default; those of `all peers`, if any one peer
-   * may be the last holder of a confirmed item; or those and a `settled view`, if the application hides items before.
+   * may be the last holder of a confirmed item; or those and a `settled view`, if the application waits for that too.
    */
   readonly recovery?: "majority" | "all peers" | "settled view"
   /** Whether the application waits until all nodes agree on the logs (the view), so every push reports all logs. */

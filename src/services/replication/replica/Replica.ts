@@ -135,7 +135,7 @@ const onReceived = (replica: Replica, { message: gossip, src }: Of<"Received">):
   }
   Push.forward(replica, sender, gossip)
   const peer = gossip.from === undefined ? sender : Common.peerAt(replica, gossip.from)!
-  // Names and views are kept even from a message that is then ignored: they reveal restarts, and later ids mean them.
+  // Even a message that is then ignored may reveal a restart, or define a view that later messages name by its id.
   const named = typeof gossip.logs === "number" ? undefined : Restarts.learn(replica, gossip.logs)
   const view = Reports.receiveView(replica, peer, gossip, named)
   if (view === undefined) {

@@ -9,8 +9,7 @@ import { collectorOf, type Common, emit } from "./Common.ts"
 import type { Gossip } from "./Gossip.ts"
 import * as Logs from "./Logs.ts"
 import * as Message from "./Message.ts"
-import * as Progress from "./Progress.ts"
-import type { Peer, Reason, Report } from "./Progress.ts"
+import { forgetView, onAsked, type Peer, type Reason, type Report } from "./Progress.ts"
 import * as Settling from "./Settling.ts"
 
 export interface Replica extends Settling.Replica {
@@ -69,7 +68,7 @@ export const sendBriefly = (replica: Replica, to: Peer, runs: Runs): void => {
 
 /** Sends a peer a part that requests a reply, and notes the reason until the peer sends anything. */
 export const ask = (replica: Replica, peer: Peer, request: Message.Of<"Ask" | "Accept">, reason: Reason): void => {
-  Progress.onAsked(peer, reason)
+  onAsked(peer, reason)
   send(replica, peer, [], [request])
 }
 
@@ -86,7 +85,7 @@ export const onAsk = ({ reports }: Replica, peer: Peer): void => void (reports.l
 
 /** Makes the next message to a peer list all logs by name, because the peer may not know this replica's view. */
 export const sendViewAgain = ({ reports }: Replica, peer: Peer): void => {
-  Progress.forgetView(peer)
+  forgetView(peer)
   reports.links[peer.index]!.sentView = undefined
   reports.multicastView = undefined
 }
@@ -110,6 +109,7 @@ export const receiveView = (
   return view
 }
 
+/** The other receivers of a multicast have probably got its view too. */
 export const onReport = ({ reports }: Replica, { route, view }: Report): void => {
   if (route === "to forward" || route === "forwarded") {
     reports.multicastView = view.id

@@ -5,8 +5,9 @@ import { appendedCount, reportedCount } from "./Common.ts"
 import * as Confirmation from "./Confirmation.ts"
 
 export interface Status {
-  /** How many items this node has appended since it started, and whether a peer has the first `count` of them. */
+  /** How many items this node has appended since it started. */
   appended(): number
+  /** Whether a peer has the first `count` of those items. True at a node without peers. */
   isConfirmed(count: number): boolean
   unconfirmed(): number
   restarts(): number

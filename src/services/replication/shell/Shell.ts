@@ -6,7 +6,7 @@
  * The fiber that dispatches an event also performs its actions. With a fiber of its own and a queue, as Raft has in
  * `Machine`, a transaction of 6c took almost twice the CPU time.
  */
-import { Clock, Deferred, Effect, type Option, Random, type Scope, TxRef } from "effect"
+import { Clock, Effect, type Option, Random, type Scope } from "effect"
 import type { RpcError } from "../../../protocol/RpcError.ts"
 import { Durability, type DurabilityLevel, durably } from "../../storage/Durability.ts"
 import * as Incarnation from "../../shared/Incarnation.ts"
@@ -22,7 +22,7 @@ import * as RepairPolicy from "../RepairPolicy.ts"
 import type { Settings } from "../replica/Common.ts"
 import * as Gossip from "../replica/Gossip.ts"
 import * as Replica from "../replica/Replica.ts"
-import type { Event, Of } from "../replica/ReplicaEvent.ts"
+import type { Event } from "../replica/ReplicaEvent.ts"
 import * as Status from "../replica/Status.ts"
 import type { Options, Origin } from "../ReplicationOptions.ts"
 import * as Application from "./Application.ts"
@@ -32,17 +32,15 @@ import { packedCauses } from "./PackedCauses.ts"
 import * as ReplicaJournal from "./ReplicaJournal.ts"
 import * as ReplicaTimers from "./ReplicaTimers.ts"
 import * as StateTransfer from "./StateTransfer.ts"
+import * as Waiters from "./Waiters.ts"
 
 export interface Shell<A> {
   readonly status: Status.Status
   /** The log to which this node currently appends. */
   origin(): Origin
-  dispatch(event: Of<"CatchUpWanted" | "ConfirmationWanted">): Effect.Effect<void>
   /** Runs `decide` and appends its item before any other fiber runs. If `decide` throws, only the caller dies. */
   appendIf<B>(decide: (origin: Origin) => readonly [B, Option.Option<A>]): Effect.Effect<B>
-  /** How many of this node's items some peer has confirmed. */
-  readonly confirmed: TxRef.TxRef<number>
-  readonly caughtUp: Deferred.Deferred<void>
+  readonly waiters: Waiters.Waiters
   /** Admits an item, unless the disk is too far behind (see `Journal`). Peers' messages are then dropped too. */
   admitUnsafe(): boolean
   /** Completes once every step so far is on the disk, if the node has a journal. */
@@ -105,8 +103,8 @@ export const make = Effect.fnUntraced(function* <A, S>(
 
   // Performing actions. They start timers and fetches, which cause further events.
 
-  const confirmed = yield* TxRef.make(0)
-  const caughtUp = yield* Deferred.make<void>()
+  const status = Status.of(replica)
+  const waiters = yield* Waiters.make(status, dispatch)
   const timers = yield* ReplicaTimers.make(
     settings.wantsConfirmation ? Flush.promptly(options.flush) : options.flush,
     settings.wantsConfirmation ? RepairPolicy.promptly(repair) : repair,
@@ -136,9 +134,8 @@ export const make = Effect.fnUntraced(function* <A, S>(
       case "StartTimer":
         return timers.start(action)
       case "Confirmed":
-        return TxRef.update(confirmed, (count) => Math.max(count, action.count))
       case "CaughtUp":
-        return Deferred.succeed(caughtUp, undefined)
+        return waiters.wake(action)
       case "FetchSnapshot":
         return annotated(fetchSnapshot(action.from))
       case "Settled":
@@ -159,23 +156,14 @@ export const make = Effect.fnUntraced(function* <A, S>(
   if (hasOutputCommit && recovered !== undefined) {
     // The disk has every item of this node that a peer has seen, so the node need not wait for its peers. That
     // assumes a disk that was never lost: a journal does not say whether it began after an earlier one.
-    yield* Deferred.succeed(caughtUp, undefined)
+    yield* waiters.wake({ _tag: "CaughtUp" })
   }
   yield* StateTransfer.serve(transfers)
   const receive = yield* Backlog.make(replica, (event) => (admitUnsafe() ? dispatch(event) : Effect.void))
   yield* node.receive(gossip, (message, { src }) => receive({ _tag: "Received", src, message }))
   yield* run(() => [undefined, started])
 
-  return {
-    status: Status.of(replica),
-    origin: steps.origin,
-    dispatch,
-    appendIf,
-    confirmed,
-    caughtUp,
-    admitUnsafe,
-    sync
-  }
+  return { status, origin: steps.origin, appendIf, waiters, admitUnsafe, sync }
 })
 
 type Action = AtomicStep.Action
