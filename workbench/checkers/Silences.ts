@@ -1,7 +1,10 @@
 /** Finds kinds of requests that a node never answered again, from some time to the end of a test. */
+import { Function } from "effect"
 import { maxOf, minOf } from "../data/Extremes.ts"
 import { list } from "../data/list.ts"
 import { type Call, calls, type ClientBinding, entries, type History, nodeName } from "../record/History.ts"
+import { isClient } from "../record/isClient.ts"
+import * as Trace from "../record/Trace.ts"
 import { excuses } from "./Composite.ts"
 import { found } from "./findings/Finding.ts"
 import type { Anomaly } from "./Verdict.ts"
@@ -16,15 +19,29 @@ interface Silence {
 }
 
 /** One sentence for each kind, with the times and the nodes. It holds whether or not a fault explains the silence. */
-export const remarks = (history: History, binding: ClientBinding): ReadonlyArray<string> =>
-  Array.from(byKind(history, binding), ([f, silences]) => {
+export const remarks = (record: Trace.Source & { history: History }, binding: ClientBinding): ReadonlyArray<string> =>
+  Array.from(byKind(record.history, binding), ([f, silences]) => {
+    const inTime = hasLateReply(record, silences) ? " in time" : ""
     const periods = together(silences).map((some) => {
       const from = Math.ceil(maxOf(some.map(({ answeredAt }) => answeredAt)) / 1e8) / 10
       return `from ${from} s to the end at ${list(some.map(({ node }) => node).toSorted())}`
     })
     const count = silences.flatMap(({ timedOut }) => timedOut).length
-    return `No ${f} was answered ${periods.join(", nor ")}: ${count} timed out.`
+    return `No ${f} was answered${inTime} ${periods.join(", nor ")}: ${count} timed out.`
   })
+
+/** Whether a node did reply to a request of its silence, after the client had given up. */
+const hasLateReply = (record: Trace.Source, silences: ReadonlyArray<Silence>): boolean => {
+  const { messages, replyTo } = traceOf(record)
+  const isOf = ({ message, sent }: Trace.Traced, { f, node, timedOut }: Silence) =>
+    message.dest === node && sent >= beganAt(timedOut[0]!) && message.body.type === f
+  return messages.some(
+    (each) =>
+      isClient(each.message.src) && silences.some((silence) => isOf(each, silence)) && replyTo(each) !== undefined
+  )
+}
+
+const traceOf = Function.memoize(Trace.make)
 
 /**
  * `unknown-outcome`: the operations of a silence that no fault excuses. The start of the nodes excuses an operation

@@ -106,7 +106,7 @@ const ofLinks = ({ nodes, periods }: Run): ReadonlyArray<Timed> => {
     const text = now.length === 0 ? "the network heals" : isNew ? said : `the cuts change: now ${said}`
     const [links, struck] = [now.flatMap(linksOf), [...new Set(changed.flatMap((period) => period.nodes))]]
     const [since, last] = changes.at(-1) ?? []
-    if (last !== undefined && namesOf(last.links) === namesOf(links)) {
+    if (last !== undefined && haveSameLinks(last, { links })) {
       changes.splice(-1, 1, [since!, { ...last, periods: [...last.periods, ...changed] }])
     } else {
       changes.push([time, { kind: now.length === 0 ? "heal" : "cut", nodes: struck, links, text, periods: changed }])
@@ -114,6 +114,9 @@ const ofLinks = ({ nodes, periods }: Run): ReadonlyArray<Timed> => {
   }
   return changes
 }
+
+export const haveSameLinks = (one: Pick<Fault, "links">, other: Pick<Fault, "links">): boolean =>
+  namesOf(one.links) === namesOf(other.links)
 
 const namesOf = (links: Fault["links"]): string => [...new Set(links.map(String))].toSorted().join(" ")
 

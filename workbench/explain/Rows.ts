@@ -6,7 +6,7 @@ import { maxOf } from "../data/Extremes.ts"
 import { isClient } from "../record/isClient.ts"
 import { contentOf, isBetweenServers, type Traced } from "../record/Trace.ts"
 import { isException } from "../data/Exceptions.ts"
-import { type Event, upTo } from "./Events.ts"
+import { type Event, haveSameLinks, upTo } from "./Events.ts"
 import { keyOf, onLink, originsOf, type Run } from "./IndexedRun.ts"
 import { chainTo } from "./Knowledge.ts"
 import type { Proof } from "./Proof.ts"
@@ -98,12 +98,19 @@ export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArr
     const kept = new Set(ranked.filter((row, at) => rank(row) === Rank.essential || at < room))
     rows = rows.filter((row) => kept.has(row))
   }
-  rows = withoutIdle(rows)
+  rows = withoutUnchangedCuts(withoutIdle(rows))
 
   const shown = new Set(rows.flatMap(eventsIn).map((event) => event.traced ?? event))
   const hidden = [...candidates, ...all.filter(({ fault }) => fault !== undefined)].filter((each) => !shown.has(each))
   return { rows, leftOut: hidden.length }
 }
+
+/** If changes of the cuts are left out, the next change that is shown may restore the cuts of the row before it. */
+const withoutUnchangedCuts = (rows: ReadonlyArray<Row>): ReadonlyArray<Row> =>
+  rows.filter(({ event }, at) => {
+    const before = rows[at - 1]?.event
+    return !(before && isOfLinks(event) && isOfLinks(before) && haveSameLinks(before.fault!, event.fault!))
+  })
 
 /** Whether a final read is wrong and the proof names no write, so that anything in the run may be the reason. */
 const isUntraceable = (run: Run, { cited, proof: { answer, calls, writes } }: Subject): boolean =>

@@ -60,7 +60,7 @@ export function* explaining(
     result,
     warnings: (yield* Evidence.selecting(result.warnings, run)).map(withLog),
     anomalies,
-    remarks: Silences.remarks(record.history, options),
+    remarks: Silences.remarks(record, options),
     ...(traffic !== undefined && { traffic })
   }
 }

@@ -392,3 +392,16 @@ it("the steps show no change of the cuts after which the same links are cut", ()
   const faults = explanation!.steps.flatMap(({ event, text }) => (event ? text : []))
   assert.deepStrictEqual(faults, ["n0 is cut off from n1", "the network heals"])
 })
+
+it("the steps do not repeat a cut if the changes between its two times are left out", () => {
+  const { explanation } = lose(({ fault }) => {
+    const wait = () => fault("idle", ["paused", []])
+    fault("crash", ["crashed", ["n2"]])
+    fault("cut-a", cut, () => [1, 2, 3, 4].map(() => [fault("cut-b", ["isolated", { n2: ["n1"] }], wait), wait()]))
+  }, three)
+  const texts = explanation!.steps.map(({ text }) => text)
+  assert.deepStrictEqual(
+    texts.filter((text, at) => text === texts[at - 1]),
+    []
+  )
+})
