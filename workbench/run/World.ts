@@ -8,7 +8,7 @@ import type { FiberOrder } from "../world/time/FiberOrder.ts"
 import * as Seeds from "../world/time/Seeds.ts"
 import * as VirtualTime from "../world/time/VirtualTime.ts"
 
-export interface Setting extends Network.NetworkOptions {
+export interface Setting extends Network.NetworkOptions, Pick<InProcess.Options, "diskLimits"> {
   readonly seed: string
   readonly skewMillis?: ((node: string) => number) | undefined
   readonly order?: DeliveryOrder | undefined
@@ -33,11 +33,11 @@ export interface World {
 
 export const make = (
   behaviour: InProcess.Options["behaviour"],
-  { seed, random = (name) => Seeds.random(seed, name), skewMillis, startupMillis, ...options }: Setting
+  { diskLimits, seed, random = (name) => Seeds.random(seed, name), skewMillis, startupMillis, ...options }: Setting
 ): World => {
   const time = VirtualTime.make(options.order?.beforeTime, options.fibers)
   const network = Network.make(time, random("network"), options)
-  const host = InProcess.make({ behaviour, network, time, random, startupMillis, skewMillis })
+  const host = InProcess.make({ behaviour, network, time, random, startupMillis, skewMillis, diskLimits })
   return {
     time,
     network,

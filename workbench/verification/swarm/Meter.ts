@@ -1,9 +1,9 @@
 /** Measures the work of a run, and counts how often its nodes reach each limit. */
 import { makeLimits, type NodeLimits, type Sizes } from "../../../src/services/shared/NodeLimits.ts"
+import { isClient } from "../../record/isClient.ts"
+import type { JournalEntry } from "../../record/Journal.ts"
 
 export class Meter {
-  /** What went wrong during the run, such as a node that ended. */
-  readonly problems: Array<string> = []
   readonly reached = new Map<string, number>()
   /** The limits for the nodes. */
   readonly limits: NodeLimits
@@ -29,15 +29,13 @@ export class Meter {
     }
   }
 
-  countOfClient(kind: "request" | "reply", line: string): void {
-    this.useful += line.length
-    this.longest[kind] = Math.max(this.longest[kind], line.length)
-  }
-
-  countOfServer(line: string): void {
-    this.messages += 1
-    this.sent += line.length
-    this.longest.message = Math.max(this.longest.message, line.length)
+  countMessage({ event, message: { dest, src }, size }: JournalEntry): void {
+    if (event === "send") {
+      const kind = isClient(src) ? "request" : isClient(dest) ? "reply" : "message"
+      this[kind === "message" ? "sent" : "useful"] += size + envelope
+      this.messages += kind === "message" ? 1 : 0
+      this.longest[kind] = Math.max(this.longest[kind], size + envelope)
+    }
   }
 
   countWrite(bytes: Uint8Array): void {
@@ -48,5 +46,8 @@ export class Meter {
     }
   }
 }
+
+/** The characters of a line besides its body. */
+const envelope = '{"src":"n0","dest":"n1","body":}'.length
 
 const newline = 10

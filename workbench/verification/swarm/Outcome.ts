@@ -13,6 +13,8 @@ export interface Outcome {
   readonly conditions: Conditions
   readonly history: History
   readonly meter: Meter
+  /** The nodes that did not start, that ended, or that logged an error. */
+  readonly failures: ReadonlyArray<string>
   readonly crashes: ReadonlyArray<{ readonly node: NodeId; readonly seconds: number }>
   /** The requests of the load. */
   readonly requests: ReadonlyArray<Request>

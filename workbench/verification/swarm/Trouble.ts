@@ -162,7 +162,7 @@ export const draw = ({ faults: kinds }: Hands.Hand, cluster: Cluster, random: Ra
       ...ifDealt("diskFailure", disks)
     ].toSorted((one, other) => one.seconds - other.seconds),
     messages: { loss: probability("loss"), duplicate: probability("duplicate"), reorder: probability("reorder") },
-    stalls: ifDealt("storeStall", () => spans(2)),
+    stalls: ifDealt("storeStall", () => spans(2).toSorted((one, other) => one.from - other.from)),
     fullDisks: ifDealt("diskFull", () => [
       { node: crashed, from: pivot - 0.5, room: Draw.pick(random, [0, 0.1, 0.5, 1]) }
     ]),

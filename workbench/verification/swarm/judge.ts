@@ -24,7 +24,7 @@ export const judge = (run: Outcome): ReadonlyArray<Problem> => {
 
 /** All problems of a run, including those of checks that an exception waives. */
 export const problems = (run: Outcome): ReadonlyArray<Problem> => [
-  ...failing("noCrash", run.meter.problems),
+  ...failing("noCrash", run.failures),
   ...anomalies(run),
   ...Availability.problems(run),
   ...failing("freshness", Freshness.problems(run)),

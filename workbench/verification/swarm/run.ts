@@ -2,28 +2,24 @@
  * One run of the swarm test. The load goes on through the trouble, and afterwards until the cluster has recovered and its
  * writes have arrived. Only then do the lasting faults end. After a quiet time, all nodes are asked for their data.
  */
-import { Array, Duration, Effect, Fiber, Logger, Option, Predicate, type Random, References, Schedule } from "effect"
-import { Init } from "../../../src/protocol/Message.ts"
+import { Array, Duration, Effect, Fiber, Logger, Option, type Random, References } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
-import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
+import * as World from "../../run/World.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 import * as Client from "../../world/clients/Client.ts"
 import * as Recorder from "../../world/clients/Recorder.ts"
 import * as Faults from "../../world/faults/Faults.ts"
-import { reliable } from "../../world/network/Network.ts"
-import { topologies } from "../../world/network/Topologies.ts"
+import { type Network, reliable } from "../../world/network/Network.ts"
 import * as Services from "../../world/stores/Services.ts"
 import * as FiberOrder from "../../world/time/FiberOrder.ts"
 import * as Seeds from "../../world/time/Seeds.ts"
-import * as VirtualTime from "../../world/time/VirtualTime.ts"
 import * as Availability from "./Availability.ts"
 import * as Clients from "./Clients.ts"
 import * as Conditions from "./Conditions.ts"
 import * as Freshness from "./Freshness.ts"
 import * as Hands from "./Hands.ts"
-import type { Lasting } from "./Lasting.ts"
-import * as Links from "./Links.ts"
-import * as Machine from "./Machine.ts"
+import { type Lasting, stores } from "./Lasting.ts"
+import * as Machines from "./Machines.ts"
 import { Meter } from "./Meter.ts"
 import type { Outcome } from "./Outcome.ts"
 import { hasLeader, type Subject } from "./Subjects.ts"
@@ -33,58 +29,62 @@ import * as Witness from "./Witness.ts"
 export const run = Effect.fnUntraced(function* (subject: Subject, seed: string, hand = Hands.of(subject, seed)) {
   const random: Seeds.Sources = (name) => Seeds.random(`${subject.name}/${seed}`, name)
   const conditions = Conditions.draw(subject, hand, random("conditions"))
-  const time = VirtualTime.make(undefined, yield* FiberOrder.make(conditions.fibers, random))
   const meter = new Meter(conditions.limits)
-  const links = Links.make(time, random("links"), conditions, meter)
+  const machines = Machines.make(subject, conditions, meter)
+  const { distribution, latencyMillis, speeds } = conditions
+  const world = World.make(machines, {
+    seed,
+    random,
+    fibers: yield* FiberOrder.make(conditions.fibers, random),
+    model: "ideal",
+    latency: latencyMillis,
+    latencyDistribution: distribution,
+    linkSpeed: speeds.link,
+    diskLimits: {
+      bytesPerSecond: speeds.disk,
+      syncMillis: speeds.syncMillis,
+      onWrite: (bytes) => meter.countWrite(bytes)
+    }
+  })
+  world.network.observer = (entry) => meter.countMessage(entry)
   // Maelstrom's `seq-kv` also shows old states. A strategy with an exception for that meets them only as a fault.
   const isStale = hand.faults.includes("staleRead")
   const needsNewest = !isStale && subject.strategy.exceptions?.some(({ faults }) => faults.includes("staleRead"))
-  Services.attach(links.network, needsNewest ? () => newest : random, { kv: isStale ? "stale" : "maelstrom" })
-  return yield* time.run(
-    phases(subject, { time, random, conditions, links, meter }).pipe(
-      Effect.scoped,
-      // Only nodes are preempted at random.
-      Effect.provideService(References.PreventSchedulerYield, true),
-      Effect.provideService(Logger.CurrentLoggers, new Set()),
-      Effect.provide(time.layer({ random: random("test") }))
-    )
+  Services.attach(world.network, needsNewest ? () => newest : random, { kv: isStale ? "stale" : "maelstrom" })
+  return yield* phases(subject, conditions, world, machines, meter).pipe(
+    Effect.scoped,
+    // Only nodes are preempted at random.
+    Effect.provideService(References.PreventSchedulerYield, true),
+    Effect.provideService(Logger.CurrentLoggers, new Set()),
+    world.run
   )
 })
 
 /** With these numbers, `seq-kv` always picks the newest of the states that it may show. */
 const newest: Random.Random = { nextIntUnsafe: () => 0, nextDoubleUnsafe: () => 0.999 }
 
-const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.World) {
-  const { conditions, links, meter, random, time } = world
+const phases = Effect.fnUntraced(function* (
+  subject: Subject,
+  conditions: Conditions.Conditions,
+  world: World.World,
+  { initialise, isUp, problems, start }: Machines.Machines,
+  meter: Meter
+) {
+  const { network, random, time } = world
   const { load, nodes, trouble } = conditions
   const workload = workloads[subject.challenge.workload]
-  const connect = Client.make(links.network, time)
+  const connect = Client.make(network, time)
   const crashes: Array<Outcome["crashes"][number]> = []
-  const onCrash = (node: NodeId) => {
+  const onCrash = (node: NodeId) => () => {
     crashes.push({ node, seconds: seconds() })
     connect.disconnect(node)
   }
-  const machines = new Map(nodes.map((id) => [id, Machine.make(id, subject.strategy.layer, world, onCrash)]))
-  const isUp = (id: NodeId) => machines.get(id)!.isUp()
-
-  const start = Effect.fnUntraced(
-    function* (id: NodeId) {
-      yield* machines.get(id)!.restart
-      // A node may wait for the store before it starts, and a lasting fault ends only after the load.
-      const { call } = connect(id, Duration.seconds(trouble.kinds.includes("storePartition") ? 300 : 30))
-      yield* call(Init, { node_id: id, node_ids: nodes as [NodeId] })
-      machines.get(id)!.setReady()
-      const suggest = call(Broadcast.topology, { topology: topologies.grid(nodes) })
-      yield* workload.setup === undefined ? Effect.void : Effect.retry(suggest, whileBusy)
-    },
-    (starting, id) =>
-      Effect.catch(starting, ({ text }) =>
-        Effect.sync(() => void (isUp(id) && meter.problems.push(`${id} did not start: ${text}`)))
-      )
-  )
-  const neverStarted = trouble.beginning === "troubled" ? strikeBeforeStart(world) : []
+  const neverStarted = trouble.beginning === "troubled" ? strikeBeforeStart(conditions, network) : []
+  const machines = yield* Effect.forEach(nodes, (id) => start(world, id, onCrash(id)))
+  const machineOf = (id: NodeId) => machines[nodes.indexOf(id)]!
+  yield* Effect.forEach(neverStarted, (id) => machineOf(id).pause)
   const firstStarts = yield* Effect.forkScoped(
-    Effect.forEach(Array.difference(nodes, neverStarted), start, { concurrency: "unbounded" })
+    Effect.forEach(Array.difference(nodes, neverStarted), (id) => initialise(id, connect), { concurrency: "unbounded" })
   )
   const warmUp = Effect.sleep(Duration.seconds(trouble.beginning === "warm" ? Trouble.warmUpSeconds : 0))
   yield* Effect.all([Effect.timeoutOption(Fiber.await(firstStarts), "5 seconds"), warmUp], { concurrency: 2 })
@@ -113,41 +113,41 @@ const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.Wor
   const restartNode = (id: NodeId) =>
     Effect.asVoid(
       Effect.andThen(
-        start(id),
+        Effect.andThen(Effect.orDie(machineOf(id).restart), initialise(id, connect)),
         Effect.forkIn(
           Effect.suspend(() => askForLatest(id)),
           scope
         )
       )
     )
-  const struck = [...machines.values()]
-  const faults = Faults.make({ nodes: struck, network: links.network, restartNode }, recorder.record)
-  const interventions = Faults.makeInterventions(trouble.interventions, struck, faults)
+  const faults = Faults.make({ nodes: machines, network: network, restartNode }, recorder.record)
+  const interventions = Faults.makeInterventions(trouble.interventions, machines, faults)
 
-  const stalls = trouble.stalls.map(({ from, to }) =>
-    at(
-      from,
-      Effect.sync(() => {
-        links.stalledUntilNanos = Math.max(links.stalledUntilNanos, recorder.originNanos + to * 1e9)
-      })
-    )
-  )
+  /** A request that reaches a stalled store waits until the stall ends. */
+  const afterStalls = (millis: number) =>
+    trouble.stalls.reduce((delay, { from, to }) => {
+      const arrival = seconds() + delay / 1000
+      return from <= arrival && arrival < to ? 1000 * (to - seconds()) : delay
+    }, millis)
+  network.interference = {
+    isCut: () => false,
+    fateOf: (_, dest, drawn) => (stores.includes(dest) ? drawn.map(afterStalls) : drawn)
+  }
   const fullDisks = trouble.fullDisks.flatMap(({ from, node, room }) => {
-    const setRoom = (share: number) => Effect.sync(() => machines.get(node)!.setRoom(share))
+    const setRoom = (share: number) => Effect.sync(() => machineOf(node).disk.setRoom!(share))
     return [at(from, setRoom(room)), at(load.seconds, setRoom(Infinity))]
   })
-  links.faults = trouble.messages
+  network.faults = trouble.messages
   const troubled = yield* Effect.forkScoped(
     Effect.all(
       [
         interventions.run,
-        ...stalls,
         ...beforeCrashes,
         ...fullDisks,
         ...trouble.lasting.map((fault) => at(fault.from, strike(fault, faults))),
         at(
           load.seconds,
-          Effect.sync(() => (links.faults = reliable))
+          Effect.sync(() => (network.faults = reliable))
         )
       ],
       { concurrency: "unbounded" }
@@ -168,7 +168,7 @@ const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.Wor
     yield* until(load.fillSeconds)
   }
   yield* clients.runLoad(
-    () => hasArrived() && !isTrickling(world, seconds()) && Availability.isDecided(soFar, seconds())
+    () => hasArrived() && !isTrickling(conditions, meter, seconds()) && Availability.isDecided(soFar, seconds())
   )
   const requests = witness.requests.map((request) => ({ ...request }))
   yield* Fiber.join(arrival)
@@ -194,6 +194,7 @@ const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.Wor
     conditions,
     history,
     meter,
+    failures: [...problems],
     crashes,
     requests,
     sightings: witness.sightings,
@@ -203,13 +204,6 @@ const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.Wor
     seconds: seconds()
   } satisfies Outcome
 })
-
-/** A node refuses any request while a burst fills its queue. */
-const whileBusy = {
-  schedule: Schedule.spaced("1 second"),
-  times: 10,
-  while: Predicate.isTagged("TemporarilyUnavailable")
-}
 
 const at = (second: number, effect: Effect.Effect<unknown>) => Effect.delay(effect, Duration.seconds(second))
 
@@ -221,21 +215,21 @@ const strike = ({ down, kind, links }: Lasting, faults: Faults.Faults<never>): E
 }
 
 /** Puts the faults of second 0 in force before the nodes start. Returns the nodes that never start. */
-const strikeBeforeStart = ({ conditions: { nodes, trouble }, links }: Machine.World): ReadonlyArray<NodeId> => {
+const strikeBeforeStart = ({ nodes, trouble }: Conditions.Conditions, network: Network): ReadonlyArray<NodeId> => {
   const lasting = trouble.lasting.filter(({ from }) => from === 0)
   const passing = trouble.interventions
     .filter(({ seconds, what }) => seconds === 0 && what === "cut")
     .flatMap(({ nodes: [one, other] }) => Array.cartesian([one!], other === undefined ? nodes : [other]))
     .flatMap(([one, other]) => (one === other ? [] : [[one, other] as const, [other, one] as const]))
   for (const [src, dest] of [...lasting.flatMap((fault) => fault.links), ...passing]) {
-    links.network.drop(src as NodeId, dest as NodeId)
+    network.drop(src as NodeId, dest as NodeId)
   }
-  links.faults = trouble.messages
+  network.faults = trouble.messages
   return lasting.flatMap(({ down }) => down)
 }
 
 /** A trickle needs many requests to show a rare failure. It ends early if idle nodes send many messages. */
-const isTrickling = ({ conditions: { load }, meter }: Machine.World, seconds: number): boolean =>
+const isTrickling = ({ load }: Conditions.Conditions, meter: Meter, seconds: number): boolean =>
   load.shape === "trickle" && (seconds < 20 || (seconds < 150 && meter.messages < 600))
 
 /** The heartbeats of Raft cost a run much time, so it gets less, unless a node has only just returned. */

@@ -40,6 +40,8 @@ export interface NetworkOptions {
   readonly order?: Pick<DeliveryOrder, "carry"> | undefined
   /** Draws the transit time of a message between servers if the mean latency is 0. Only for the model `maelstrom`. */
   readonly transitNanos?: (() => number) | undefined
+  /** The characters that a link between servers carries in a second, one message at a time. Unlimited by default. */
+  readonly linkSpeed?: number | undefined
 }
 
 /**
@@ -113,13 +115,14 @@ export const reliable: Fate.Faults = { loss: 0, duplicate: 0, reorder: 0 }
 export const make = (
   timeline: Timeline,
   random: Random.Random,
-  { latency, latencyDistribution, model = "maelstrom", order, transitNanos }: NetworkOptions
+  { latency, latencyDistribution, linkSpeed = Infinity, model = "maelstrom", order, transitNanos }: NetworkOptions
 ): Network => {
   const receivers = new Map<NodeId, (message: Message) => void>()
   const inboxes = new Map<NodeId, ReturnType<typeof makeInbox>>()
   const streams = new Map<string, ReturnType<typeof makeStream>>()
   /** For each destination, the sources whose messages are dropped. */
   const dropped = new Map<NodeId, Set<NodeId>>()
+  const busyUntilNanos = new Map<string, number>()
   const journal: Array<JournalEntry> = []
   const texts = bodyTexts()
   const bodyOf = bodyParser()
@@ -147,6 +150,14 @@ export const make = (
     record("recv", message)
     const { dest, id, src } = message
     receivers.get(dest)!({ id, src, dest, body: isClient(src) ? bodyOf(message) : message.body })
+  }
+
+  /** The time until a message has left its sender. The sender cannot see how many messages wait for the link. */
+  const queue = ({ content, dest, src }: SentMessage): number => {
+    const waitNanos = Math.max(0, (busyUntilNanos.get(`${src} ${dest}`) ?? 0) - timeline.nowNanos())
+    const nanos = waitNanos + Math.ceil((content.length / linkSpeed) * 1e9)
+    busyUntilNanos.set(`${src} ${dest}`, timeline.nowNanos() + nanos)
+    return nanos
   }
 
   const carriers: { readonly [M in Model | "tcp"]: (message: SentMessage, delayNanos: number) => void } = {
@@ -190,9 +201,10 @@ export const make = (
       if (fate.length === 0) {
         message.loss = { by: "chance", nanos: timeline.nowNanos() }
       }
+      const queuedNanos = linkSpeed === Infinity ? 0 : queue(message)
       for (const millis of fate) {
         if (order === undefined || network.paceNanos !== undefined) {
-          carry(message, Math.max(millis * 1_000_000, network.paceNanos?.() ?? 0))
+          carry(message, queuedNanos + Math.max(millis * 1_000_000, network.paceNanos?.() ?? 0))
         } else {
           const isOfCall = body.msg_id !== undefined || body.in_reply_to !== undefined
           order.carry(message, () => drops(message) || deliver(message), isOfCall)
