@@ -4,6 +4,7 @@
  * read these declarations.
  */
 import type { DurabilityLevel } from "../services/storage/Durability.ts"
+import type { WorkloadName } from "./Official.ts"
 
 /** A strategy passes all {@link checks} under all {@link faults}, alone or combined, unless it lists an exception. */
 export interface Guarantees {
@@ -52,6 +53,19 @@ export const checks = {
   boundedWork: "The work is bounded."
 } as const
 export type Check = keyof typeof checks
+
+/**
+ * The workloads in which a check has nothing to look at. Echoes and ids are no data, and a register does not show
+ * whether a write was applied twice. In `lin-kv`, `consistency` is linearizability, which covers the other checks.
+ */
+export const notChecked: { readonly [Name in Check]?: ReadonlyArray<WorkloadName> } = {
+  freshness: ["echo", "unique-ids", "lin-kv"],
+  monotonicReads: ["echo", "unique-ids", "lin-kv"],
+  durability: ["echo", "unique-ids", "lin-kv"],
+  uniqueness: ["echo", "txn-rw-register", "lin-kv"],
+  consistency: ["unique-ids"],
+  convergence: ["echo", "unique-ids"]
+}
 
 /** All faults, in the words of the manual. The faults from `lastingPartition` on last as long as the load does. */
 export const faults = {
@@ -153,6 +167,12 @@ export const leaderless = (...before: ReadonlyArray<string>): Guarantees =>
   except(
     { ...replicated, ...eventual(10, "every node"), start: { needs: ["a majority"], before, unlessJournal: true } },
     { faults: ["crashStop"], waives: ["durability"], consequence: "Reads return no new data." },
+    {
+      faults: ["linkFailure", "asymmetricPartition"],
+      onlyWith: "restart",
+      waives: ["freshness"],
+      consequence: "Reads return no new data until the first node, or by chance another, has heard from every node."
+    },
     reusesPositions,
     { ...reusesPositions, faults: ["clockSkew"], onlyWith: "restart", onlyAt: ["memory"], waives: ["uniqueness"] }
   )
@@ -165,7 +185,9 @@ export const raft: Guarantees = except(
     onlyAt: ["memory"],
     waives: [
       "availability",
+      "progress",
       "freshness",
+      "monotonicReads",
       "durability",
       "uniqueness",
       "consistency",

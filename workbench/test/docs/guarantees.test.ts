@@ -1,8 +1,9 @@
 /** Generates the guarantees in the manual. After changing a declaration, run this file with `-u`. */
 import { expect, it } from "@effect/vitest"
+import { Record } from "effect"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
-import { checks, ofLevels } from "../../../src/challenges/Guarantees.ts"
+import { checks, notChecked, ofLevels } from "../../../src/challenges/Guarantees.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { all, code, guaranteesText, type Row, table } from "../support/docs/guaranteesText.ts"
 import { root } from "../support/sourceFiles.ts"
@@ -28,8 +29,8 @@ it("docs/durability.md has the declared levels and checks", () =>
       Object.entries(ofLevels).map(ofLevel)
     ),
     table(
-      ["Check", "What it demands"],
-      Object.entries(checks).map(([name, text]) => [code(name), text])
+      ["Check", "What it demands", "Not checked in"],
+      Record.toEntries(checks).map(([name, text]) => [code(name), text, notChecked[name]?.map(code).join(", ") ?? ""])
     )
   ]))
 

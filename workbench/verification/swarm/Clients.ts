@@ -1,5 +1,5 @@
 /** Sends a workload's operations: at the ordinary rate however slow the replies are, and in bursts. */
-import { Duration, type Effect } from "effect"
+import { Duration, Effect } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Operation } from "../../record/History.ts"
 import * as Interpreter from "../../run/Interpreter.ts"
@@ -10,11 +10,12 @@ import { topologies } from "../../world/network/Topologies.ts"
 import * as Draw from "../../world/time/Draw.ts"
 import type * as Seeds from "../../world/time/Seeds.ts"
 import type { Burst, Conditions } from "./Conditions.ts"
+import * as Digits from "./Digits.ts"
 import * as Padding from "./Padding.ts"
 
 export interface Clients {
-  /** Sends this many writes to one node, each after the reply to the previous write. */
-  runWrites(count: number): Effect.Effect<void>
+  /** Sends one write to a node, if it is up, and waits for the reply. */
+  runWrite(node: NodeId): Effect.Effect<void>
   /** Sends operations until `isOver`, and waits for their replies. */
   runLoad(isOver: () => boolean): Effect.Effect<void>
   /** The workload's final operations, by one client of each node that is up. */
@@ -41,10 +42,7 @@ export const make = ({ conditions, isUp, random, recorder, seconds, workload, ..
   const { load, nodes } = conditions
   const chance = random("load")
   const bursts = conditions.bursts.toSorted((one, other) => one.seconds - other.seconds)
-  /**
-   * The burst to which the latest operation belongs, and how many operations of that burst, or of `runWrites`, are
-   * still to come.
-   */
+  /** The burst to which the latest operation belongs, and how many operations of that burst are still to come. */
   let burst: Burst | undefined
   let left = 0
 
@@ -76,9 +74,15 @@ export const make = ({ conditions, isUp, random, recorder, seconds, workload, ..
     finalRank: () => 0
   })
   const main: Generator = workload.generator(settings, random("generator"))
-  const nextOperation = mix(workload, main, conditions, chance)
+  const nextOperation = mix(workload, main, conditions, seconds, chance)
 
-  /** Asks only nodes that are up, and uses few clients, so each of them builds on its earlier operations. */
+  /** Uses few clients, so each of them builds on its earlier operations. */
+  const clientOf = (node: NodeId, free: ReadonlyArray<number>): ReadonlyArray<number> => {
+    const own = free.filter((thread) => nodes[thread % nodes.length] === node)
+    return [Draw.pick(chance, own.length > 0 ? own.slice(0, 2) : free)]
+  }
+
+  /** Asks only nodes that are up. */
   const chooseClients = (free: ReadonlyArray<number>): ReadonlyArray<number> => {
     if (left === 0) {
       burst = (bursts[0]?.seconds ?? Infinity) <= seconds() ? bursts.shift() : undefined
@@ -86,24 +90,21 @@ export const make = ({ conditions, isUp, random, recorder, seconds, workload, ..
     }
     const asked = load.at[seconds() < load.seconds ? 0 : 1]
     const wanted = [burst?.at ?? Draw.pick(chance, asked), ...Draw.shuffle(chance, nodes)]
-    const index = nodes.indexOf(wanted.find(isUp) ?? wanted[0]!)
-    const own = free.filter((thread) => thread % nodes.length === index)
-    return [Draw.pick(chance, own.length > 0 ? own.slice(0, 2) : free)]
+    return clientOf(wanted.find(isUp) ?? wanted[0]!, free)
   }
 
   return {
     connect,
-    runWrites: (count) => {
-      const write = mix(workload, main, { ...conditions, load: { ...load, reads: 0 } }, chance)
-      const writer = Draw.integerBelow(chance, nodes.length)
-      left = count
-      const next = (thread: number) => (left === 0 ? undefined : (left--, write(thread)))
-      return interpreter.runMain({ ...main, chooseClients: () => [writer], next }, Duration.hours(1))
-    },
+    runWrite: (node) =>
+      Effect.suspend(() => {
+        let unsent = isUp(node) ? 1 : 0
+        const next = (thread: number) => (unsent-- > 0 ? nextOperation(thread, 0) : undefined)
+        return interpreter.runMain({ ...main, chooseClients: (free) => clientOf(node, free), next }, Duration.nanos(1n))
+      }),
     runLoad: (isOver) => {
       const next = (thread: number) => {
         left = Math.max(0, left - 1)
-        return isOver() ? undefined : nextOperation(thread)
+        return isOver() ? undefined : nextOperation(thread, load.reads)
       }
       return interpreter.runMain({ ...main, chooseClients, next }, Duration.hours(1))
     },
@@ -148,18 +149,39 @@ const polledBy = ({ f, type, value }: Operation): ReadonlyArray<readonly [string
 
 const isRead = ({ f }: Invocation): boolean => ["read", "poll", "assign", "crash"].includes(f)
 
-/** Leaves out some reads, and lets the consumers of logs follow the latest keys. */
-const mix = (workload: AnyWorkload, main: Generator, { load, speeds }: Conditions, random: Seeds.Source) => {
+/** Sends only a share of the reads, moves additions to their digits, and lets the consumers of logs follow the latest keys. */
+const mix = (
+  workload: AnyWorkload,
+  main: Generator,
+  { durability, load, nodes, speeds, trouble }: Conditions,
+  seconds: () => number,
+  random: Seeds.Source
+) => {
   // A read of a set returns all values, which would soon be most of the work, and more than a slow stdout can take.
   const isSet = workload.name === "broadcast" || workload.name === "g-set"
   const setReads = speeds.stdout === Infinity ? 0.1 : 0
-  // The clients of `lin-kv` have fixed roles.
-  const reads = workload.name === "lin-kv" ? 1 : load.reads * (isSet ? setReads : 1)
+  // Reads that wait for `Durability` are answered together, and after a burst one set is larger than small limits.
+  const readGap = isSet && load.shape === "bursts" && durability !== "memory" && load.characters > 0 ? 1 : 0
+  let readAt = -Infinity
+  const willCrash = (node: NodeId) =>
+    trouble.lasting.some(({ down }) => down.includes(node)) ||
+    trouble.interventions.some((one) => one.what === "crash" && one.nodes[0] === node && one.seconds >= seconds())
   let keys: ReadonlyArray<string> = []
-  const next = (thread: number): Invocation => {
+  const next = (thread: number, reads: number): Invocation => {
     const operation = main.next(thread)!
-    if (isRead(operation) && !Draw.chance(random, reads)) {
-      return next(thread)
+    // The clients of `lin-kv` have fixed roles.
+    if (workload.name !== "lin-kv" && isRead(operation) && !Draw.chance(random, reads * (isSet ? setReads : 1))) {
+      return next(thread, reads)
+    }
+    if (isRead(operation)) {
+      if (seconds() < readAt + readGap) {
+        return next(thread, reads)
+      }
+      readAt = seconds()
+    }
+    const added = workload.added?.(operation)
+    if (added !== undefined) {
+      return { ...operation, value: Digits.place(added, willCrash(nodes[thread % nodes.length]!)) }
     }
     if (operation.f === "send") {
       keys = [...new Set([String(workload.written!(operation)[0]!.key), ...keys])].slice(0, 3)

@@ -81,7 +81,7 @@ export const draw = (subject: Subject, hand: Hands.Hand, random: Random.Random):
     durability: hand.level,
     latencyMillis,
     distribution,
-    fibers: !["large", "trickle", "wide"].includes(shape) && Draw.chance(random, 0.3) ? "random" : "fifo",
+    fibers: !["large", "trickle", "wide", "plain"].includes(shape) && Draw.chance(random, 0.3) ? "random" : "fifo",
     speeds,
     load,
     bursts: Array.from({ length: burstCount }, () => drawBurst(random, nodes, load, capacity / burstCount)).concat(
@@ -110,7 +110,7 @@ const drawNodeCount = (subject: Subject, { faults, level, shape }: Hands.Hand, r
   if (subject.challenge.flags.nodeCount === 1) {
     return 1
   }
-  if (shape === "moving" || shape === "returning" || shape === "large" || shape === "boundary") {
+  if (["moving", "returning", "large", "boundary", "plain"].includes(shape)) {
     // Two nodes go on without the victim.
     return 3
   }

@@ -14,14 +14,15 @@ export const arriveWithinSeconds = 10
 type Run = Pick<Outcome, "subject" | "conditions" | "sightings" | "crashes">
 
 export const problems = (run: Run): ReadonlyArray<string> =>
+  missedWrites(run, (write, read) => dueAt(run, write, read.node, read.ended) < read.began)
+
+/** Describes each read that lacks an earlier write, although that write `isDue`. */
+export const missedWrites = (run: Run, isDue: (write: Sighting, read: Sighting) => boolean): ReadonlyArray<string> =>
   [...Map.groupBy(run.sightings, ({ view }) => view.of).values()].flatMap((same) => {
     const writes = same.filter(isWrite)
     return same.filter(isRead).flatMap((read) => {
-      const lacking = firstLacking(
-        read,
-        writes.filter((write) => write.ended < read.began),
-        (write) => dueAt(run, write, read.node, read.ended) < read.began
-      )
+      const earlier = writes.filter((write) => write.ended < read.began)
+      const lacking = firstLacking(read, earlier, (write) => isDue(write, read))
       return lacking === undefined
         ? []
         : [

@@ -18,8 +18,8 @@ export interface Hand {
 
 /** The shapes of a load, which `Load.ts` describes. */
 export type Shape =
-  | ("official" | "steady" | "bursts" | "trickle" | "moving" | "returning")
-  | ("large" | "long" | "wide" | "boundary" | "contended")
+  | ("official" | "steady" | "bursts" | "trickle" | "idle" | "moving" | "returning")
+  | ("large" | "long" | "wide" | "boundary" | "contended" | "plain")
 
 /** The faults that go on until the load ends. A run has at most two of them. */
 export const lasting = [
@@ -58,6 +58,7 @@ const deal = (subject: Subject, round: number): ReadonlyArray<Hand> => {
   const { flags, workload } = subject.challenge
   const hasOrder = workload === "kafka" || workload.startsWith("txn")
   const storesLog = hasOrder && dependsOn(subject, "the store")
+  const anyShape = () => Draw.pick(random, ["steady", "returning", "idle"] as const)
   const only = (condition: boolean, ...hands: ReadonlyArray<Hand>) => (condition ? hands : [])
   return Draw.shuffle(random, [
     hand("official"),
@@ -83,7 +84,21 @@ const deal = (subject: Subject, round: number): ReadonlyArray<Hand> => {
       hand("returning", ["restart", "linkFailure", "crashStop"], "memory")
     ),
     ...levels.flatMap((level) => withFaults(subject, level, random))
-  ])
+  ]).concat(
+    only(
+      flags.nodeCount > 1,
+      hand("idle", [Draw.pick(random, ["partition", "partition", "lastingPartition"] as const)])
+    ),
+    levels.flatMap((level) =>
+      only(
+        faultsOf(subject, level).includes("restart"),
+        hand("idle", ["restart", ...sometimes("clockSkew"), ...sometimes("partition")], level),
+        // A restarted node may have a wrong clock and too few peers, or get messages from before its crash.
+        hand(anyShape(), ["restart", "clockSkew", "partition"], level),
+        hand(anyShape(), ["restart", "reorder", ...sometimes("duplicate")], level)
+      )
+    )
+  )
 }
 
 /**

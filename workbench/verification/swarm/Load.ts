@@ -51,8 +51,10 @@ export const draw = (
     shape,
     rate,
     fillSeconds: 0,
-    // A restarted node gets the time to give up on a silent peer, and to restart again.
-    seconds: Draw.pick(random, faults.includes("restart") ? [faults.includes("partition") ? 6 : 3, 6] : [2, 2, 3, 4]),
+    // A message gets the time to be late, and a restarted node to give up on a silent peer and to restart again.
+    seconds: faults.includes("reorder")
+      ? 6
+      : Draw.pick(random, faults.includes("restart") ? [faults.includes("partition") ? 6 : 3, 6] : [2, 2, 3, 4]),
     characters: Math.round((Draw.pick(random, [0, 0.05, 0.25]) * batched) / rate),
     reads: isProducer ? 0 : 1,
     keys: isProducer ? 1 : Draw.pick(random, [2, 3, 10]),
@@ -68,9 +70,15 @@ export const draw = (
       const { rate = 5 } = challenge.flags
       return { ...everywhere, rate, seconds: Math.min(4, 300 / rate), characters: 0, reads: 1, writesPerKey: 16 }
     }
+    // A short and cheap load, in which a planted mistake is sure to matter.
+    case "plain":
+      return { ...everywhere, rate: 15, seconds: 3, characters: 0, reads: 1, keys: 2, writesPerKey: 1_000 }
     // No later request makes up for a message that was lost.
     case "trickle":
       return { ...steady, rate: 0.3, seconds: 6, reads: 0.25 }
+    // Nearly all requests are those of `Visits.ts`, which follow directly on a restart or a heal.
+    case "idle":
+      return { ...steady, rate: 0.3, seconds: 6, keys: 1, writesPerKey: 1_000, characters: 0 }
     // The clients leave the victim with its last writes, and keep the other nodes busy.
     case "moving":
       return {
@@ -81,7 +89,14 @@ export const draw = (
       }
     // The clients rush to a node just before its crash and just after its restart, and go on with the same keys.
     case "returning":
-      return { ...everywhere, rate: 30, characters: 0, reads: 1, keys: 4, writesPerKey: 1_000 }
+      return {
+        ...everywhere,
+        rate: 30,
+        characters: 0,
+        reads: Draw.pick(random, [1, 0.1, 0.1]),
+        keys: 4,
+        writesPerKey: 1_000
+      }
     // The state has the size of several messages before the faults begin.
     case "large":
       return { ...everywhere, rate: 15, fillSeconds: 8, seconds: 10, characters: 800, reads: 0, writesPerKey: 1 }

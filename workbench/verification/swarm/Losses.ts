@@ -29,6 +29,21 @@ export const hasStartedEmpty = (run: Run, node: string, from: number, to: number
   ofLevels[run.conditions.durability].startsEmpty &&
   erasures(run).some((crash) => crash.node === node && from <= crash.seconds && crash.seconds <= to)
 
+/** A sum that some node has shown since the last erasure has survived, so no final read may be lower. */
+export const shrunkSums = (run: Outcome): ReadonlyArray<string> => {
+  const lastErasure = erasures(run).at(-1)?.seconds ?? -Infinity
+  const sums = run.sightings.filter(({ began, view }) => view.isSum && began > lastErasure)
+  const finals = sums.filter(({ began }) => began >= run.finalSeconds)
+  return finals.flatMap(({ node, view }) => {
+    const higher = sums.find(
+      (one) => one.ended < run.finalSeconds && one.view.of === view.of && view.lacks!(one.view.shows[0]!, () => false)
+    )
+    return higher === undefined
+      ? []
+      : [`${view.of} ends as ${view.shows} at ${node}, but ${higher.node} has shown ${higher.view.shows}`]
+  })
+}
+
 /** The crashes that have taken a node's data away. */
 const erasures = ({ conditions: { durability, trouble }, crashes, subject }: Run): Run["crashes"] => {
   const down = new Set(trouble.lasting.flatMap((fault) => fault.down))
@@ -87,7 +102,7 @@ const ofSet: Format = {
   hide: ({ f, value }, lost) => (f === "read" ? (value as List).filter((one) => !lost.has(String(one))) : value)
 }
 
-/** A sum does not show which additions it includes. */
+/** A sum does not show which additions it includes, so {@link shrunkSums} demands those that have survived. */
 const ofCounter: Format = {
   written: ({ f, index }) => (f === "add" ? [{ name: String(index) }] : []),
   shown: () => []

@@ -16,7 +16,7 @@ import type { Conditions } from "./Conditions.ts"
 import type { Meter } from "./Meter.ts"
 import type { Subject } from "./Subjects.ts"
 
-export const make = ({ challenge, strategy }: Subject, conditions: Conditions, meter: Meter) => {
+export const make = ({ challenge }: Subject, layer: NodeProgram.NodeLayer, conditions: Conditions, meter: Meter) => {
   const { durability, nodes, speeds, trouble } = conditions
   /** The processes that are running. A process is ready once it has answered `init`. */
   const processes = new Map<NodeId, { isReady: boolean }>()
@@ -32,7 +32,7 @@ export const make = ({ challenge, strategy }: Subject, conditions: Conditions, m
       Context.add(References.MinimumLogLevel, "Error"),
       Context.add(Logger.CurrentLoggers, new Set([Logger.map(Logger.formatSimple, report)]))
     )
-    return NodeProgram.run(strategy.layer).pipe(Effect.provide(throughStdio(speeds.stdout)), Effect.provide(settings))
+    return NodeProgram.run(layer).pipe(Effect.provide(throughStdio(speeds.stdout)), Effect.provide(settings))
   }
 
   /** Starts a node's first process. Its disk fails only once it is ready, because it would rightly end otherwise. */

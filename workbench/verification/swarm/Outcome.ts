@@ -24,6 +24,8 @@ export interface Outcome {
   readonly remaining: ReadonlyArray<NodeId>
   /** For some final reads, the answer of each remaining node, if it gave one. */
   readonly replicas: ReadonlyArray<{ readonly read: View["read"]; readonly answers: ReadonlyArray<string | undefined> }>
+  /** The time at which the final reads began. */
+  readonly finalSeconds: number
   /** The simulated time of the whole run. */
   readonly seconds: number
 }

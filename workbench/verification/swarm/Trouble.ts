@@ -14,6 +14,8 @@ export interface Trouble {
   readonly kinds: ReadonlyArray<Fault>
   readonly interventions: ReadonlyArray<Timed>
   readonly messages: Faults
+  /** The probability that a message between servers is seconds late. */
+  readonly late: number
   /** While the stores stall, their requests wait. */
   readonly stalls: ReadonlyArray<Span>
   readonly fullDisks: ReadonlyArray<FullDisk>
@@ -98,13 +100,23 @@ export const draw = ({ faults: kinds }: Hands.Hand, cluster: Cluster, random: Ra
     if (load.shape === "large" || load.shape === "moving") {
       return between({ from: load.shape === "large" ? before.from : pivot, to: load.seconds }, "cut", "heal", [victim])
     }
-    if (has("restart") && Draw.chance(random, 0.7)) {
-      // The partition changes its shape before the crash and at the restart, so the node meets other peers each time.
+    if (has("restart") && (has("clockSkew") || Draw.chance(random, 0.7))) {
+      // The partition changes its shape before the crash or at the restart, so the node meets other peers each time.
       const [one, other] = [peers[0]!, peers.at(-1)!]
-      const last = Draw.pick(random, [[one], [other], Array.dedupe([one, other])])
+      const change = Draw.pick(random, [pivot, downtime.to])
+      const holder = change === pivot ? one : other
+      const last = Draw.pick(random, [
+        [holder],
+        [holder],
+        [holder],
+        [crashed],
+        [one],
+        [other],
+        Array.dedupe([one, other])
+      ])
       return [
-        ...between(before, "cut", "heal", [one]),
-        ...between({ from: pivot, to: downtime.to }, "cut", "heal", [other]),
+        ...between({ ...before, to: change }, "cut", "heal", [one]),
+        ...(change === pivot ? between({ from: pivot, to: downtime.to }, "cut", "heal", [other]) : []),
         ...between({ from: downtime.to, to: load.seconds }, "cut", "heal", last)
       ]
     }
@@ -118,7 +130,9 @@ export const draw = ({ faults: kinds }: Hands.Hand, cluster: Cluster, random: Ra
   const clocks = (): ReadonlyArray<Timed> =>
     Draw.pick(random, [
       spans(3).flatMap((span) => skew(span, target(), Draw.pick(random, [-10_000, -500, 500, 10_000]), random)),
-      skew(before, target(), 10_000, random),
+      skew(has("restart") ? { ...before, to: downtime.to } : before, crashed, 10_000, random),
+      skew({ from: downtime.to, to: load.seconds }, crashed, -10_000, random),
+      skew({ from: downtime.to, to: load.seconds }, crashed, Draw.pick(random, [-60_000, -2_000]), random),
       // A machine without a battery has the same time at every start.
       skew(
         { from: downtime.to, to: load.seconds },
@@ -162,6 +176,7 @@ export const draw = ({ faults: kinds }: Hands.Hand, cluster: Cluster, random: Ra
       ...ifDealt("diskFailure", disks)
     ].toSorted((one, other) => one.seconds - other.seconds),
     messages: { loss: probability("loss"), duplicate: probability("duplicate"), reorder: probability("reorder") },
+    late: has("reorder") ? Draw.pick(random, [0.02, 0.1, 0.3]) : 0,
     stalls: ifDealt("storeStall", () => spans(2).toSorted((one, other) => one.from - other.from)),
     fullDisks: ifDealt("diskFull", () => [
       { node: crashed, from: pivot - 0.5, room: Draw.pick(random, [0, 0.1, 0.5, 1]) }

@@ -1,7 +1,9 @@
 /** What a successful reply shows of its node's data, for each workload. */
 import type { WorkloadName } from "../../../src/challenges/Official.ts"
 import type { AnyRpc } from "../../../src/protocol/Rpc.ts"
+import { KeyValue } from "../../../src/protocol/Services.ts"
 import { Broadcast, Counter, GrowOnlySet, Kafka, ListAppend, Txn } from "../../../src/protocol/WorkloadCalls.ts"
+import * as Digits from "./Digits.ts"
 
 /** What a reply shows of one thing, such as a set, a log or a register. */
 export interface View {
@@ -20,7 +22,17 @@ export interface View {
   readonly read: readonly [rpc: AnyRpc, request: object]
 }
 
-/** The checkers of the other workloads already demand all of this, or their data may shrink. */
+/** Each digit of a counter is a sum of its own. */
+const ofCounter = (type: string, { delta }: any, { value }: any): ReadonlyArray<View> =>
+  Digits.names.flatMap((name, digit): ReadonlyArray<View> => {
+    const [of, amount] = [`the sum of ${name}`, Digits.at(digit, delta ?? value)]
+    if (type === "read") {
+      return [{ ...highest(of, amount, [Counter.read, {}]), isSum: true }]
+    }
+    return amount === 0 ? [] : [part(of, amount, [Counter.read, {}])]
+  })
+
+/** The other workloads have no data. */
 export const viewsOf: {
   readonly [Name in WorkloadName]?: (type: string, request: any, reply: any) => ReadonlyArray<View>
 } = {
@@ -32,11 +44,11 @@ export const viewsOf: {
     type === "read" ? whole("the set", value, [GrowOnlySet.read, {}]) : part("the set", element, [GrowOnlySet.read, {}])
   ],
 
-  "g-counter": (type, { delta }, { value }) => [
-    type === "read"
-      ? { ...highest("the sum", value, [Counter.read, {}]), isSum: true }
-      : part("the sum", delta, [Counter.read, {}])
-  ],
+  "g-counter": ofCounter,
+  "pn-counter": ofCounter,
+
+  // The checker of linearizability demands the rest.
+  "lin-kv": (_type, { key }) => [{ of: `the register ${key}`, shows: [], read: [KeyValue.read, { key }] }],
 
   // A record need not be visible when it is acknowledged, since it may wait for its place in the log.
   kafka: (type, { key: sentTo, keys = [], offsets = {} }, reply) => {
@@ -80,6 +92,9 @@ export const viewsOf: {
       return isWritten(all.slice(0, index)) ? [] : [{ of: `the register ${key}`, shows: defined(value), lacks, read }]
     })
 }
+
+export const isSameRead = (one: View["read"], other: View["read"]): boolean =>
+  one[0].type === other[0].type && JSON.stringify(one[1]) === JSON.stringify(other[1])
 
 type Operations<Value> = ReadonlyArray<readonly [f: string, key: number, value: Value]>
 

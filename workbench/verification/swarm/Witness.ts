@@ -1,9 +1,9 @@
 /** Watches all replies to clients. It notes the requests that fail, and what each node has shown of its data. */
-import { Effect } from "effect"
+import { Array, Effect } from "effect"
 import type { WorkloadName } from "../../../src/challenges/Official.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { CallError, Connection } from "../../world/clients/Client.ts"
-import { type View, viewsOf } from "./Views.ts"
+import { isSameRead, type View, viewsOf } from "./Views.ts"
 
 export interface Witness {
   watch(connection: Connection): Connection
@@ -12,7 +12,7 @@ export interface Witness {
   /** What the successful replies have shown, in the order in which they arrived. */
   readonly sightings: ReadonlyArray<Sighting>
   readonly setbacks: ReadonlyArray<Setback>
-  /** Requests that read the things that a node has written or shown, the latest first. */
+  /** Requests that read the last things that a node has written or shown, the latest first. */
   readsOf(node: NodeId): ReadonlyArray<View["read"]>
 }
 
@@ -86,7 +86,14 @@ export const make = (workload: WorkloadName, seconds: () => number): Witness => 
     requests,
     sightings,
     setbacks,
-    readsOf: (id) => [...things.values()].flatMap(({ node, read }) => (node === id ? [read] : [])).toReversed(),
+    readsOf: (id) =>
+      Array.dedupeWith(
+        [...things.values()]
+          .flatMap(({ node, read }) => (node === id ? [read] : []))
+          .toReversed()
+          .slice(0, 12),
+        isSameRead
+      ),
     watch: (connection) => ({
       ...connection,
       call: (rpc, payload) =>

@@ -10,10 +10,12 @@ import type { AnyWorkload } from "../../workloads/Workload.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 import * as Availability from "./Availability.ts"
 import { concurrencyOf } from "./Clients.ts"
+import * as Digits from "./Digits.ts"
 import * as Freshness from "./Freshness.ts"
 import * as Losses from "./Losses.ts"
 import type { Outcome, Problem } from "./Outcome.ts"
 import { waived } from "./Subjects.ts"
+import type { Sighting } from "./Witness.ts"
 import * as Work from "./Work.ts"
 
 /** The problems of a run that break a guarantee of its strategy. */
@@ -28,6 +30,7 @@ export const problems = (run: Outcome): ReadonlyArray<Problem> => [
   ...anomalies(run),
   ...Availability.problems(run),
   ...failing("freshness", Freshness.problems(run)),
+  ...failing("durability", losses(run)),
   ...failing("convergence", differences(run)),
   ...failing("monotonicReads", disappearances(run)),
   ...failing("boundedWork", Work.problems(run))
@@ -35,6 +38,13 @@ export const problems = (run: Outcome): ReadonlyArray<Problem> => [
 
 const failing = (check: Check, texts: ReadonlyArray<string>): ReadonlyArray<Problem> =>
   texts.map((text) => ({ check, text }))
+
+/** The writes that final reads lack, although they cannot have been lost. */
+const losses = (run: Outcome): ReadonlyArray<string> => {
+  const isDue = (write: Sighting, read: Sighting) =>
+    read.began >= run.finalSeconds && !Losses.mayLose(run, { ...write, log: write.view.log })
+  return canReadAll(run) ? [...Freshness.missedWrites(run, isDue), ...Losses.shrunkSums(run)] : []
+}
 
 const differences = (run: Outcome): ReadonlyArray<string> =>
   run.replicas.flatMap(({ answers, read: [{ type }, request] }) => {
@@ -55,8 +65,10 @@ const anomalies = (run: Outcome): ReadonlyArray<Problem> => {
   const official: CheckOptions["consistencyModels"] = [challenge.flags.consistencyModels ?? "strict-serializable"]
   const find = (entries: History, consistencyModels = official): ReadonlyArray<Anomaly> => {
     const binding = { concurrency: concurrencyOf(conditions), nodeCount: conditions.nodes.length }
-    const verdict = workload.check(entries, { ...binding, availability: null, consistencyModels })
-    return [...verdict.anomalies, ...verdict.warnings]
+    return (workload.added === undefined ? [entries] : Digits.split(entries)).flatMap((part) => {
+      const verdict = workload.check(part, { ...binding, availability: null, consistencyModels })
+      return verdict.anomalies.concat(verdict.warnings)
+    })
   }
   const kept = Losses.withoutLost(run)
   const found =
@@ -80,8 +92,12 @@ const isOfOffsets = (anomaly: Anomaly) => checkOf(anomaly) === "uniqueness" || a
 /**
  * The check that an anomaly breaks. A record that polls pass over is `consistency`'s, though its name is `lost-write`.
  */
-const checkOf = ({ finding, name }: Anomaly): Check =>
-  finding?.kind === "lost-record" ? "consistency" : (byName[name] ?? "consistency")
+const checkOf = ({ finding, name }: Anomaly): Check => {
+  if (finding?.kind === "final-read-unacceptable" && Number(finding.returned) > finding.expected.at(-1)![1]) {
+    return "uniqueness"
+  }
+  return finding?.kind === "lost-record" ? "consistency" : (byName[name] ?? "consistency")
+}
 
 const byName: { readonly [anomaly: string]: Check } = {
   lost: "durability",
@@ -111,7 +127,7 @@ const isDeclared = (run: Outcome, anomaly: Anomaly): boolean => {
     // Nothing was tested. A lasting fault may keep all requests from their needs, and `Availability` judges that.
     return run.conditions.trouble.lasting.length > 0
   }
-  if (checkOf(anomaly) === "durability" && !run.remaining.every((node) => answersFinalReads(run, node))) {
+  if (checkOf(anomaly) === "durability" && !canReadAll(run)) {
     return true
   }
   switch (finding?.kind) {
@@ -127,9 +143,12 @@ const isDeclared = (run: Outcome, anomaly: Anomaly): boolean => {
 }
 
 /** A consumer of logs commits the records that it has polled, so its poll succeeds only if that write does. */
-const answersFinalReads = (run: Outcome, node: NodeId): boolean =>
-  Availability.answersInTheEnd(run, node, "read") &&
-  (run.subject.challenge.workload !== "kafka" || Availability.answersInTheEnd(run, node, "commit_offsets", "write"))
+const canReadAll = (run: Outcome): boolean =>
+  run.remaining.every(
+    (node) =>
+      Availability.answersInTheEnd(run, node, "read") &&
+      (run.subject.challenge.workload !== "kafka" || Availability.answersInTheEnd(run, node, "commit_offsets", "write"))
+  )
 
 /** The seconds at which the operation began that ends at an entry. */
 const beganAt = ({ history }: Outcome, entry: number): number => pairs(history).get(history[entry]!)!.time / 1e9

@@ -1,9 +1,10 @@
 /**
- * One run of the swarm test. The load goes on through the trouble, and afterwards until the cluster has recovered and its
+ * One run of the swarm test. The load goes on through the trouble, and then until the cluster has recovered and its
  * writes have arrived. Only then do the lasting faults end. After a quiet time, all nodes are asked for their data.
  */
-import { Array, Duration, Effect, Fiber, Logger, Option, type Random, References } from "effect"
+import { Array, Duration, Effect, Fiber, FiberSet, Logger, Option, type Random, References } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import * as World from "../../run/World.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 import * as Client from "../../world/clients/Client.ts"
@@ -11,26 +12,38 @@ import * as Recorder from "../../world/clients/Recorder.ts"
 import * as Faults from "../../world/faults/Faults.ts"
 import { type Network, reliable } from "../../world/network/Network.ts"
 import * as Services from "../../world/stores/Services.ts"
+import * as Draw from "../../world/time/Draw.ts"
 import * as FiberOrder from "../../world/time/FiberOrder.ts"
 import * as Seeds from "../../world/time/Seeds.ts"
 import * as Availability from "./Availability.ts"
 import * as Clients from "./Clients.ts"
 import * as Conditions from "./Conditions.ts"
+import * as Delays from "./Delays.ts"
 import * as Freshness from "./Freshness.ts"
 import * as Hands from "./Hands.ts"
-import { type Lasting, stores } from "./Lasting.ts"
+import type { Lasting } from "./Lasting.ts"
 import * as Machines from "./Machines.ts"
 import { Meter } from "./Meter.ts"
 import type { Outcome } from "./Outcome.ts"
 import { hasLeader, type Subject } from "./Subjects.ts"
 import * as Trouble from "./Trouble.ts"
+import { isSameRead } from "./Views.ts"
+import * as Visits from "./Visits.ts"
 import * as Witness from "./Witness.ts"
 
-export const run = Effect.fnUntraced(function* (subject: Subject, seed: string, hand = Hands.of(subject, seed)) {
+/** Gives the layer that runs in place of a strategy's own. */
+export type Plant = (subject: Subject, conditions: Conditions.Conditions) => NodeLayer
+
+export const run = Effect.fnUntraced(function* (
+  subject: Subject,
+  seed: string,
+  hand = Hands.of(subject, seed),
+  plant?: Plant
+) {
   const random: Seeds.Sources = (name) => Seeds.random(`${subject.name}/${seed}`, name)
   const conditions = Conditions.draw(subject, hand, random("conditions"))
   const meter = new Meter(conditions.limits)
-  const machines = Machines.make(subject, conditions, meter)
+  const machines = Machines.make(subject, plant?.(subject, conditions) ?? subject.strategy.layer, conditions, meter)
   const { distribution, latencyMillis, speeds } = conditions
   const world = World.make(machines, {
     seed,
@@ -94,45 +107,17 @@ const phases = Effect.fnUntraced(function* (
   const witness = Witness.make(subject.challenge.workload, seconds)
   const clients = Clients.make({ workload, conditions, random, recorder, seconds, isUp, connect, watch: witness.watch })
 
-  /** Just before a node crashes, and again as soon as it is back, it is asked for its latest things. */
-  const scope = yield* Effect.scope
-  const askForLatest = (id: NodeId) =>
-    Effect.forEach(witness.readsOf(id).slice(0, 3), (read) => Effect.ignore(clients.connect(id).call(...read)), {
-      concurrency: "unbounded"
-    })
-  const beforeCrashes = trouble.interventions.flatMap((one) =>
-    one.what === "crash" && conditions.durability !== "memory"
-      ? [
-          at(
-            one.seconds - 0.05,
-            Effect.suspend(() => askForLatest(one.nodes[0]!))
-          )
-        ]
-      : []
-  )
-  const restartNode = (id: NodeId) =>
-    Effect.asVoid(
-      Effect.andThen(
-        Effect.andThen(Effect.orDie(machineOf(id).restart), initialise(id, connect)),
-        Effect.forkIn(
-          Effect.suspend(() => askForLatest(id)),
-          scope
-        )
-      )
-    )
-  const faults = Faults.make({ nodes: machines, network: network, restartNode }, recorder.record)
+  const visits = Visits.make(conditions, clients, witness, random("visits"))
+  const returns = yield* FiberSet.make()
+  const restartNode = Effect.fnUntraced(function* (id: NodeId) {
+    yield* Effect.orDie(machineOf(id).restart)
+    yield* initialise(id, connect)
+    yield* FiberSet.run(returns, visits.visit(id))
+  })
+  const faults = Faults.make({ nodes: machines, network, restartNode }, recorder.record)
   const interventions = Faults.makeInterventions(trouble.interventions, machines, faults)
 
-  /** A request that reaches a stalled store waits until the stall ends. */
-  const afterStalls = (millis: number) =>
-    trouble.stalls.reduce((delay, { from, to }) => {
-      const arrival = seconds() + delay / 1000
-      return from <= arrival && arrival < to ? 1000 * (to - seconds()) : delay
-    }, millis)
-  network.interference = {
-    isCut: () => false,
-    fateOf: (_, dest, drawn) => (stores.includes(dest) ? drawn.map(afterStalls) : drawn)
-  }
+  network.interference = Delays.make(conditions, seconds, random("delays"))
   const fullDisks = trouble.fullDisks.flatMap(({ from, node, room }) => {
     const setRoom = (share: number) => Effect.sync(() => machineOf(node).disk.setRoom!(share))
     return [at(from, setRoom(room)), at(load.seconds, setRoom(Infinity))]
@@ -142,7 +127,7 @@ const phases = Effect.fnUntraced(function* (
     Effect.all(
       [
         interventions.run,
-        ...beforeCrashes,
+        ...visits.timed.map(({ effect, seconds: second }) => at(second, effect)),
         ...fullDisks,
         ...trouble.lasting.map((fault) => at(fault.from, strike(fault, faults))),
         at(
@@ -163,7 +148,7 @@ const phases = Effect.fnUntraced(function* (
     const until = (second: number) => Effect.sleep(Duration.seconds(Math.max(0, second - seconds())))
     for (const { seconds: from, writes } of load.fill) {
       yield* until(from)
-      yield* clients.runWrites(writes)
+      yield* Effect.replicateEffect(clients.runWrite(Draw.pick(random(`fill ${from}`), nodes)), writes)
     }
     yield* until(load.fillSeconds)
   }
@@ -172,15 +157,18 @@ const phases = Effect.fnUntraced(function* (
   )
   const requests = witness.requests.map((request) => ({ ...request }))
   yield* Fiber.join(arrival)
-  yield* Effect.forEach(trouble.lasting, ({ kind }) => faults.heal(`lasting-${kind}`))
-  yield* Effect.all([Fiber.join(firstStarts), Fiber.join(troubled), interventions.heal])
+  if (trouble.lasting.length > 0) {
+    yield* visits.around(Effect.forEach(trouble.lasting, ({ kind }) => faults.heal(`lasting-${kind}`)))
+  }
+  yield* Effect.all([Fiber.join(firstStarts), Fiber.join(troubled), interventions.heal, FiberSet.awaitEmpty(returns)])
   yield* Effect.sleep(Duration.seconds(secondsToAgree(subject, trouble)))
+  const finalSeconds = seconds()
   yield* clients.runFinal
   const remaining = nodes.filter(isUp)
   const replicas = yield* Effect.forEach(
     Array.dedupeWith(
       nodes.flatMap((id) => witness.readsOf(id).slice(0, 2)),
-      (one, other) => JSON.stringify([one[0].type, one[1]]) === JSON.stringify([other[0].type, other[1]])
+      isSameRead
     ),
     (read) =>
       Effect.map(
@@ -201,6 +189,7 @@ const phases = Effect.fnUntraced(function* (
     setbacks: witness.setbacks,
     remaining,
     replicas,
+    finalSeconds,
     seconds: seconds()
   } satisfies Outcome
 })
@@ -228,9 +217,10 @@ const strikeBeforeStart = ({ nodes, trouble }: Conditions.Conditions, network: N
   return lasting.flatMap(({ down }) => down)
 }
 
-/** A trickle needs many requests to show a rare failure. It ends early if idle nodes send many messages. */
+/** A slow load goes on until all requests are due. A trickle goes on for longer, unless idle nodes send too much. */
 const isTrickling = ({ load }: Conditions.Conditions, meter: Meter, seconds: number): boolean =>
-  load.shape === "trickle" && (seconds < 20 || (seconds < 150 && meter.messages < 600))
+  (["trickle", "idle"].includes(load.shape) && seconds < 20) ||
+  (load.shape === "trickle" && seconds < 150 && meter.messages < 600)
 
 /** The heartbeats of Raft cost a run much time, so it gets less, unless a node has only just returned. */
 const secondsToAgree = (subject: Subject, { lasting }: Trouble.Trouble): number =>

@@ -28,7 +28,7 @@ export type Sizes = { readonly [Name in LimitName]: number }
  * A limit hides others behind it, so each keeps its default in some runs. An official load keeps those of all queues.
  */
 export const smallLimits = (random: Random.Random, shape: Shape): Sizes => {
-  if (shape === "long" || shape === "large" || shape === "wide" || shape === "contended") {
+  if (["long", "large", "wide", "contended", "plain"].includes(shape)) {
     return inProportion(shape === "large" ? 1 / 128 : 1)
   }
   if (shape === "boundary") {

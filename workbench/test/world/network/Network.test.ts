@@ -41,6 +41,15 @@ const makeCluster = (options: Partial<Network.NetworkOptions> = {}) => {
 }
 
 describe("Network", () => {
+  it.effect("carries one message at a time on a link of limited speed, and holds up no other link or client", () =>
+    Effect.gen(function* () {
+      // The body of each message has 12 characters, which take a second.
+      const { at, received, send } = makeCluster({ model: "ideal", linkSpeed: 12 })
+      yield* at([0, () => [send(n0, n1, "a"), send(n0, n1, "b"), send(n0, n2, "c"), send(n0, c0, "d")]])
+      assert.deepStrictEqual(received.map(String), ["c0,d,0", "n1,a,1100", "n2,c,1100", "n1,b,2100"])
+    })
+  )
+
   it.effect("checks for a partition when the receiver dequeues a message, up to one latency before it is due", () =>
     Effect.gen(function* () {
       const { at, network, received, send } = makeCluster()

@@ -1,6 +1,6 @@
 /** The seeds of the gate, by strategy. A change to what is dealt or drawn gives them other conditions. */
 import { Array } from "effect"
-import { seeds, sweep } from "../../support/sweep.ts"
+import { seeds, sweep } from "../sweep.ts"
 import { roundLength } from "../../../verification/swarm/Hands.ts"
 import type { Subject } from "../../../verification/swarm/Subjects.ts"
 
@@ -34,8 +34,8 @@ const reaching: Seeds = {
   "5b cas": ["2"],
   "5b leader": ["18"],
   "5b read-replicas": ["2"],
-  "5c raft": ["3", "6", "14", "160"],
+  "5c raft": ["3", "6", "14", "85", "160"],
   "5c replicated": ["5011"],
   "6c total-order": ["2", "5"],
-  "lin-kv raft": ["67"]
+  "lin-kv raft": ["67", "475"]
 }
