@@ -23,7 +23,7 @@ describe("Process", () => {
     Effect.gen(function* () {
       const reply = `{"src":"n0","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}`
       const script = `read line < /dev/stdin && echo opened > /dev/stderr && echo '${reply}' > /dev/stdout && cat`
-      const { host, init } = yield* make("", "", { bin: "sh", args: ["-c", script] })
+      const { host, init } = yield* make("echo.mjs", "", { bin: "sh", args: ["-c", script] })
       const node = yield* host.start(n0)
       yield* Effect.raceFirst(init(n0), node.failure)
       yield* logged(node, /(opened)/)
