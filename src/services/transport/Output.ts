@@ -108,8 +108,8 @@ export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.
 
   const offerUnsafe = (message: Message): boolean => {
     if (isReply(message) && isOverfull()) {
-      const refusal = isLong(limits, message.body) ? unencoded.refusal() : undefined
-      const reply = refusal === undefined ? message : Line.asUnwritable(message, refusal.text)
+      const isRefused = isLong(limits, message.body) && unencoded.refusal() !== undefined
+      const reply = isRefused ? Line.asUnwritable(message, "too long for the full output") : message
       unencoded.add(1, estimateLength(reply))
       Queue.offerUnsafe(queue, reply)
       return true

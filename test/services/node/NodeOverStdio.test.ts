@@ -133,6 +133,10 @@ describe("a node on stdin and stdout", () => {
         messages().map(({ body }) => body.code ?? body.type),
         ["init_ok", "echo_ok", "echo_ok", "echo_ok", "echo_ok", 13, 13, 13]
       )
+      assert.strictEqual(
+        messages().at(-1)!.body.text,
+        "the answer cannot be written: it is too long for the full output"
+      )
     })
   )
 
