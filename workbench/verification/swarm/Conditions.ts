@@ -8,7 +8,7 @@ import type { DurabilityLevel } from "../../../src/services/storage/Durability.t
 import { nodeIds } from "../../run/TestOptions.ts"
 import type { Distribution } from "../../world/network/Fate.ts"
 import * as Draw from "../../world/time/Draw.ts"
-import * as Hands from "./Hands.ts"
+import * as Profiles from "./Profiles.ts"
 import * as Hints from "./Hints.ts"
 import * as Load from "./Load.ts"
 import { smallLimits } from "./smallLimits.ts"
@@ -44,9 +44,9 @@ export interface Burst {
   readonly characters: number
 }
 
-export const draw = (subject: Subject, hand: Hands.Hand, random: Random.Random): Conditions => {
-  const { shape } = hand
-  const nodes = nodeIds(drawNodeCount(subject, hand, random))
+export const draw = (subject: Subject, profile: Profiles.Profile, random: Random.Random): Conditions => {
+  const { shape } = profile
+  const nodes = nodeIds(drawNodeCount(subject, profile, random))
   // Many designs give the first node a role of its own. The log that a `boundary` load fills has the key 0.
   const victim = Draw.chance(random, 0.5)
     ? nodes[0]!
@@ -67,18 +67,18 @@ export const draw = (subject: Subject, hand: Hands.Hand, random: Random.Random):
 
   const batched =
     limits.messageCharacters / (Math.max(20, 2 * latencyMillis, Hints.of(subject).batchMillis ?? 0) / 1000)
-  const load = Load.draw(subject, hand, { nodes, side, batched, latencyMillis, limits }, random)
+  const load = Load.draw(subject, profile, { nodes, side, batched, latencyMillis, limits }, random)
   const speeds = Hints.isFrugal(subject) ? drawSpeeds(subject, random, nodes, load) : unlimited
   const capacity = Math.min(batched, speeds.link / 2, speeds.disk / 2, speeds.stdout / nodes.length / 2)
   const burstCount = shape === "bursts" ? Draw.pick(random, [1, 2]) : 0
-  const trouble = Trouble.draw(hand, { nodes, side, load, latencyMillis }, random)
+  const trouble = Trouble.draw(profile, { nodes, side, load, latencyMillis }, random)
   const rushes = trouble.interventions.flatMap(({ nodes: [at], seconds, what }) => {
     const rush = what === "crash" ? { seconds: seconds - 0.06, requests: 30 } : { seconds, requests: 6 }
     return shape === "returning" && ["crash", "restart"].includes(what) ? [{ ...rush, at: at!, characters: 0 }] : []
   })
   return {
     nodes,
-    durability: hand.level,
+    durability: profile.level,
     latencyMillis,
     distribution,
     fibers: !["large", "trickle", "wide", "plain"].includes(shape) && Draw.chance(random, 0.3) ? "random" : "fifo",
@@ -105,8 +105,8 @@ const withRoomToWait = (limits: Sizes, load: Load.Load): Sizes => ({
 /** A request has several values and causes several messages, and an idle node sends heartbeats. */
 const charactersPerSecond = ({ characters, rate }: Load.Load): number => rate * (4 * characters + 600) + 4_000
 
-/** Enough nodes for each fault of the hand to strike, and for the others to go on beside the lasting faults. */
-const drawNodeCount = (subject: Subject, { faults, level, shape }: Hands.Hand, random: Random.Random): number => {
+/** Enough nodes for each fault of the profile to strike, and for the others to go on beside the lasting faults. */
+const drawNodeCount = (subject: Subject, { faults, level, shape }: Profiles.Profile, random: Random.Random): number => {
   if (subject.challenge.flags.nodeCount === 1) {
     return 1
   }
@@ -121,7 +121,7 @@ const drawNodeCount = (subject: Subject, { faults, level, shape }: Hands.Hand, r
   if (shape === "contended") {
     return 5
   }
-  const lastingCount = Hands.lasting.filter((fault) => faults.includes(fault)).length
+  const lastingCount = Profiles.lasting.filter((fault) => faults.includes(fault)).length
   const fitsOneNode = (fault: Fault) =>
     ["pause", "clockSkew", "diskFailure", "storeStall", "staleRead"].includes(fault) ||
     (fault === "restart" && keepsData(subject, level))
@@ -131,7 +131,7 @@ const drawNodeCount = (subject: Subject, { faults, level, shape }: Hands.Hand, r
   return Math.max(min, Draw.pick(random, counts))
 }
 
-const drawLatency = (subject: Subject, shape: Hands.Shape, random: Random.Random): number => {
+const drawLatency = (subject: Subject, shape: Profiles.Shape, random: Random.Random): number => {
   if (shape === "official") {
     return subject.challenge.flags.latency ?? 0
   }

@@ -2,10 +2,10 @@
 import { Array, type Random } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Draw from "../../world/time/Draw.ts"
-import type * as Hands from "./Hands.ts"
+import type * as Profiles from "./Profiles.ts"
 
 export interface Lasting {
-  readonly kind: (typeof Hands.lasting)[number]
+  readonly kind: (typeof Profiles.lasting)[number]
   readonly from: number
   readonly down: ReadonlyArray<NodeId>
   readonly links: ReadonlyArray<Link>

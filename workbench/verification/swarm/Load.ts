@@ -3,7 +3,7 @@ import type { Random } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Sizes } from "./smallLimits.ts"
 import * as Draw from "../../world/time/Draw.ts"
-import type { Hand, Shape } from "./Hands.ts"
+import type { Profile, Shape } from "./Profiles.ts"
 import type { Subject } from "./Subjects.ts"
 
 export interface Load {
@@ -37,7 +37,7 @@ export interface Cluster {
 
 export const draw = (
   { challenge }: Subject,
-  { faults, shape }: Hand,
+  { faults, shape }: Profile,
   cluster: Cluster,
   random: Random.Random
 ): Load => {

@@ -1,11 +1,11 @@
-/** Draws when and where the faults of a hand strike. */
+/** Draws when and where the faults of a profile strike. */
 import { Array, type Random } from "effect"
 import type { Fault } from "../../../src/challenges/Guarantees.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Intervention } from "../../world/faults/Intervention.ts"
 import type { Faults } from "../../world/network/Fate.ts"
 import * as Draw from "../../world/time/Draw.ts"
-import * as Hands from "./Hands.ts"
+import * as Profiles from "./Profiles.ts"
 import * as Lasting from "./Lasting.ts"
 import type { Load } from "./Load.ts"
 
@@ -52,11 +52,11 @@ interface Cluster {
 /**
  * Bugs hide where faults coincide. So most faults strike the victim, and many begin or end near one moment, the pivot.
  */
-export const draw = ({ faults: kinds }: Hands.Hand, cluster: Cluster, random: Random.Random): Trouble => {
+export const draw = ({ faults: kinds }: Profiles.Profile, cluster: Cluster, random: Random.Random): Trouble => {
   const { latencyMillis, load, nodes, side } = cluster
   const victim = side[0]!
   const has = (...some: ReadonlyArray<Fault>) => some.some((kind) => kinds.includes(kind))
-  const ifDealt = <A>(kind: Fault, make: () => ReadonlyArray<A>) => (has(kind) ? make() : [])
+  const ifChosen = <A>(kind: Fault, make: () => ReadonlyArray<A>) => (has(kind) ? make() : [])
   const beginning =
     kinds.length === 0 ? "cold" : Draw.pick(random, load.fillSeconds > 0 ? (["warm"] as const) : beginnings)
 
@@ -75,7 +75,7 @@ export const draw = ({ faults: kinds }: Hands.Hand, cluster: Cluster, random: Ra
 
   const crashed = Draw.chance(random, 0.7) ? victim : Draw.pick(random, nodes)
   const peers = Draw.shuffle(random, Array.difference(nodes, [crashed]))
-  const lasting = Array.intersection(Hands.lasting, kinds).map((kind, index): Lasting.Lasting => {
+  const lasting = Array.intersection(Profiles.lasting, kinds).map((kind, index): Lasting.Lasting => {
     // A node that restarts is not the node that stays down.
     const struck =
       has("restart") && (kind === "crashStop" || load.shape === "returning")
@@ -143,7 +143,7 @@ export const draw = ({ faults: kinds }: Hands.Hand, cluster: Cluster, random: Ra
     ])
   const restarts = (): ReadonlyArray<Timed> => {
     // Only if nothing else is wrong is a node sure to have recovered by the time another node restarts.
-    const isCalm = !has("partition", "loss", "reorder", "pause", ...Hands.lasting) && load.shape === "steady"
+    const isCalm = !has("partition", "loss", "reorder", "pause", ...Profiles.lasting) && load.shape === "steady"
     const nextNodes = ({ from }: Span) => {
       if (has("overlappingRestarts")) {
         return Draw.chance(random, 0.4) ? staying : [Draw.pick(random, staying)]
@@ -169,16 +169,16 @@ export const draw = ({ faults: kinds }: Hands.Hand, cluster: Cluster, random: Ra
   return {
     kinds,
     interventions: [
-      ...ifDealt("partition", partitions),
-      ...ifDealt("clockSkew", clocks),
-      ...ifDealt("restart", restarts),
-      ...ifDealt("pause", pauses),
-      ...ifDealt("diskFailure", disks)
+      ...ifChosen("partition", partitions),
+      ...ifChosen("clockSkew", clocks),
+      ...ifChosen("restart", restarts),
+      ...ifChosen("pause", pauses),
+      ...ifChosen("diskFailure", disks)
     ].toSorted((one, other) => one.seconds - other.seconds),
     messages: { loss: probability("loss"), duplicate: probability("duplicate"), reorder: probability("reorder") },
     late: has("reorder") ? Draw.pick(random, [0.02, 0.1, 0.3]) : 0,
-    stalls: ifDealt("storeStall", () => spans(2).toSorted((one, other) => one.from - other.from)),
-    fullDisks: ifDealt("diskFull", () => [
+    stalls: ifChosen("storeStall", () => spans(2).toSorted((one, other) => one.from - other.from)),
+    fullDisks: ifChosen("diskFull", () => [
       { node: crashed, from: pivot - 0.5, room: Draw.pick(random, [0, 0.1, 0.5, 1]) }
     ]),
     lasting,

@@ -20,7 +20,7 @@ import * as Clients from "./Clients.ts"
 import * as Conditions from "./Conditions.ts"
 import * as Delays from "./Delays.ts"
 import * as Freshness from "./Freshness.ts"
-import * as Hands from "./Hands.ts"
+import * as Profiles from "./Profiles.ts"
 import type { Lasting } from "./Lasting.ts"
 import * as Machines from "./Machines.ts"
 import { Meter } from "./Meter.ts"
@@ -37,11 +37,11 @@ export type Plant = (subject: Subject, conditions: Conditions.Conditions) => Nod
 export const run = Effect.fnUntraced(function* (
   subject: Subject,
   seed: string,
-  hand = Hands.of(subject, seed),
+  profile = Profiles.of(subject, seed),
   plant?: Plant
 ) {
   const random: Seeds.Sources = (name) => Seeds.random(`${subject.name}/${seed}`, name)
-  const conditions = Conditions.draw(subject, hand, random("conditions"))
+  const conditions = Conditions.draw(subject, profile, random("conditions"))
   const meter = new Meter(conditions.limits)
   const machines = Machines.make(subject, plant?.(subject, conditions) ?? subject.strategy.layer, conditions, meter)
   const { distribution, latencyMillis, speeds } = conditions
@@ -61,7 +61,7 @@ export const run = Effect.fnUntraced(function* (
   })
   world.network.observer = (entry) => meter.countMessage(entry)
   // Maelstrom's `seq-kv` also shows old states. A strategy with an exception for that meets them only as a fault.
-  const isStale = hand.faults.includes("staleRead")
+  const isStale = profile.faults.includes("staleRead")
   const needsNewest = !isStale && subject.strategy.exceptions?.some(({ faults }) => faults.includes("staleRead"))
   Services.attach(world.network, needsNewest ? () => newest : random, { kv: isStale ? "stale" : "maelstrom" })
   return yield* phases(subject, conditions, world, machines, meter).pipe(

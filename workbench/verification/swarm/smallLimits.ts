@@ -8,7 +8,7 @@ import * as SegmentStore from "../../../src/challenges/5-log/SegmentStore.ts"
 import * as PagedLog from "../../../src/challenges/6-transactions/alternatives/PagedLog.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 import * as Draw from "../../world/time/Draw.ts"
-import type { Shape } from "./Hands.ts"
+import type { Shape } from "./Profiles.ts"
 
 /** The limits of a node and of all solutions. Every run starts with an empty store, so it may change formats too. */
 export const allLimits = {

@@ -1,10 +1,10 @@
 /** The seeds of the gate, by strategy. A change to what is dealt or drawn gives them other conditions. */
 import { Array } from "effect"
 import { seeds, sweep } from "../sweep.ts"
-import { roundLength } from "../../../verification/swarm/Hands.ts"
+import { roundLength } from "../../../verification/swarm/Profiles.ts"
 import type { Subject } from "../../../verification/swarm/Subjects.ts"
 
-/** The fixed seeds below, and one round of hands. */
+/** The fixed seeds below, and one round of profiles. */
 export const ofLongGate = (subject: Subject): ReadonlyArray<string> =>
   Array.union(fixed(subject), seeds(roundLength(subject)))
 

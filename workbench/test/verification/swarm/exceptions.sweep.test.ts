@@ -4,11 +4,11 @@ import { Array, Effect, Equal } from "effect"
 import type { Exception, Fault } from "../../../../src/challenges/Guarantees.ts"
 import * as Share from "../../gate/Share.ts"
 import { ofLongGate } from "../../support/verification/gateSeeds.ts"
-import * as Hands from "../../../verification/swarm/Hands.ts"
+import * as Profiles from "../../../verification/swarm/Profiles.ts"
 import * as Hints from "../../../verification/swarm/Hints.ts"
 import { problems } from "../../../verification/swarm/judge.ts"
 import { run } from "../../../verification/swarm/run.ts"
-import { showing } from "../../support/verification/showing.ts"
+import { counterexamples } from "../../support/verification/counterexamples.ts"
 import { applies, faultsOf, levelsOf, type Subject, subjects, waived } from "../../../verification/swarm/Subjects.ts"
 
 /** Each exception, with the strategies that declare it. */
@@ -22,12 +22,12 @@ const declared = [
 describe("the long gate", () => {
   it("runs every pair of a level and a fault, beside no fault that waives further checks", () => {
     const untested = subjects.flatMap((subject) => {
-      const hands = ofLongGate(subject).map((seed) => Hands.of(subject, seed))
-      const tests = (fault: Fault) => (hand: Hands.Hand) =>
-        hand.faults.includes(fault) && Hands.isFairTo(subject, hand, fault)
+      const profiles = ofLongGate(subject).map((seed) => Profiles.of(subject, seed))
+      const tests = (fault: Fault) => (profile: Profiles.Profile) =>
+        profile.faults.includes(fault) && Profiles.isFairTo(subject, profile, fault)
       return levelsOf(subject).flatMap((level) =>
         faultsOf(subject, level)
-          .filter((fault) => !hands.filter((hand) => hand.level === level).some(tests(fault)))
+          .filter((fault) => !profiles.filter((profile) => profile.level === level).some(tests(fault)))
           .map((fault) => `${subject.name}: ${level}, ${fault}`)
       )
     })
@@ -48,31 +48,31 @@ describe("the long gate", () => {
       Effect.gen(function* () {
         // Each fault must fail a waived check on its own, and each waived check must fail in some run.
         const unshown = new Set<string>([...faults, ...waives])
-        const known = showing.flatMap(({ name, ...rest }) => {
+        const known = counterexamples.flatMap(({ name, ...rest }) => {
           const subject = holders.find((holder) => holder.name === name)
-          return subject && applies(exception, rest.hand.level, rest.hand.faults) ? [{ subject, ...rest }] : []
+          return subject && applies(exception, rest.profile.level, rest.profile.faults) ? [{ subject, ...rest }] : []
         })
         // A change to a node may have taken a seed away from its failure. The next seeds then get their turn.
-        for (const [step, { hand, seed, subject }] of Array.cartesian(Array.range(0, 100), known)) {
-          const fault = faults.find((one) => isAlone(exception, one, hand))
-          const own = Array.difference(waives, waived(without(subject, exception), hand.level, hand.faults))
+        for (const [step, { profile, seed, subject }] of Array.cartesian(Array.range(0, 100), known)) {
+          const fault = faults.find((one) => isAlone(exception, one, profile))
+          const own = Array.difference(waives, waived(without(subject, exception), profile.level, profile.faults))
           if (unshown.has(fault!) || own.some((check) => unshown.has(check))) {
-            const failed = problems(yield* run(subject, String(seed + step), hand)).map(({ check }) => check)
+            const failed = problems(yield* run(subject, String(seed + step), profile)).map(({ check }) => check)
             const shown = Array.intersection(own, failed)
             for (const one of shown.length > 0 ? [fault, ...shown] : []) {
               unshown.delete(one!)
             }
           }
         }
-        assert.deepStrictEqual([...unshown], [], "Remove these from the exception, or add a run to showing.ts")
+        assert.deepStrictEqual([...unshown], [], "Remove these from the exception, or add a run to counterexamples.ts")
       })
     )
   }
 })
 
-/** Whether a hand has no fault besides this fault and the one that the exception requires. */
-const isAlone = ({ onlyWith }: Exception, fault: Fault, { faults }: Hands.Hand): boolean =>
-  faults.includes(fault) && faults.every((one) => one === onlyWith || Hands.alone(fault).includes(one))
+/** Whether a profile has no fault besides this fault and the one that the exception requires. */
+const isAlone = ({ onlyWith }: Exception, fault: Fault, { faults }: Profiles.Profile): boolean =>
+  faults.includes(fault) && faults.every((one) => one === onlyWith || Profiles.alone(fault).includes(one))
 
 const without = (subject: Subject, exception: Exception): Subject => {
   const exceptions = subject.strategy.exceptions!.filter((other) => !Equal.equals(other, exception))

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Record } from "effect"
 import { type Check, checks, type Fault, notChecked } from "../../../../src/challenges/Guarantees.ts"
-import * as Hands from "../../../verification/swarm/Hands.ts"
+import * as Profiles from "../../../verification/swarm/Profiles.ts"
 import { isFrugal } from "../../../verification/swarm/Hints.ts"
 import { judge } from "../../../verification/swarm/judge.ts"
 import { plant } from "../../../verification/swarm/mistakes.ts"
@@ -11,15 +11,15 @@ import { dependsOn, faultsOf, hasLeader, type Subject, subjects, waived } from "
 import * as Share from "../../gate/Share.ts"
 import { seeds } from "../../support/sweep.ts"
 
-/** The strategies that share an excuse, with a hand that has its fault. */
+/** The strategies that share an excuse, with a profile that has its fault. */
 interface Row {
   readonly holders: ReadonlyArray<Subject>
-  readonly hand: Hands.Hand
+  readonly profile: Profiles.Profile
 }
 
-const row = (holders: Row["holders"], level: Hands.Hand["level"], ...faults: ReadonlyArray<Fault>): Row => ({
+const row = (holders: Row["holders"], level: Profiles.Profile["level"], ...faults: ReadonlyArray<Fault>): Row => ({
   holders: holders.filter((one) => Array.difference(faults, faultsOf(one, level)).length === 0),
-  hand: { shape: "plain", level, faults }
+  profile: { shape: "plain", level, faults }
 })
 
 /** No fault, the faults with which a level may lose writes, and the first fault of each exception. */
@@ -33,39 +33,39 @@ const rowsOf = (all: ReadonlyArray<Subject>): ReadonlyArray<Row> => {
     ...exceptions.map((exception) => {
       const { faults, onlyAt = ["memory"], onlyWith = [] } = exception
       const holders = all.filter(({ strategy }) => Array.contains(strategy.exceptions ?? [], exception))
-      return row(holders, onlyAt[0], ...[onlyWith, ...faults.slice(0, 1).map(Hands.alone)].flat())
+      return row(holders, onlyAt[0], ...[onlyWith, ...faults.slice(0, 1).map(Profiles.alone)].flat())
     })
   ]
 }
 
-/** Whether the manual says that a strategy passes this check with this hand. */
-const isHeldTo = (subject: Subject, { faults, level }: Hands.Hand, check: Check): boolean =>
+/** Whether the manual says that a strategy passes this check with this profile. */
+const isHeldTo = (subject: Subject, { faults, level }: Profiles.Profile, check: Check): boolean =>
   !waived(subject, level, faults).includes(check) &&
   !notChecked[check]?.includes(subject.challenge.workload) &&
   (check !== "isolation" || subject.strategy.consistencyModels !== undefined) &&
   (check !== "convergence" || subject.challenge.flags.nodeCount > 1) &&
   (check !== "boundedWork" || isFrugal(subject)) &&
-  (check !== "freshness" || !(dependsOnAll(subject) && Array.intersection(faults, Hands.lasting).length > 0))
+  (check !== "freshness" || !(dependsOnAll(subject) && Array.intersection(faults, Profiles.lasting).length > 0))
 
 const dependsOnAll = (subject: Subject) => dependsOn(subject, "every node") || dependsOn(subject, "every link")
 
 const cells = new Map(
   [...Map.groupBy(subjects, ({ challenge }) => challenge.workload).values()].flatMap((all) =>
-    Array.cartesian(rowsOf(all), Record.keys(checks)).flatMap(([{ hand, holders }, check]) => {
-      const subject = holders.find((one) => isHeldTo(one, hand, check))
-      const name = `${check} of ${subject?.name}, at ${hand.level} with [${hand.faults.join(", ")}]`
-      return subject === undefined ? [] : [[name, { subject, hand, check }] as const]
+    Array.cartesian(rowsOf(all), Record.keys(checks)).flatMap(([{ profile, holders }, check]) => {
+      const subject = holders.find((one) => isHeldTo(one, profile, check))
+      const name = `${check} of ${subject?.name}, at ${profile.level} with [${profile.faults.join(", ")}]`
+      return subject === undefined ? [] : [[name, { subject, profile, check }] as const]
     })
   )
 )
 
 describe("a planted mistake", () => {
-  for (const [name, { check, hand, subject }] of Share.tenth(Share.current, [...cells])) {
+  for (const [name, { check, profile, subject }] of Share.tenth(Share.current, [...cells])) {
     it.effect(`fails ${name}`, () =>
       Effect.gen(function* () {
         // A fault may swallow the one wrong reply, or keep the requests of a run from their needs.
         for (const seed of seeds(3)) {
-          if (judge(yield* run(subject, seed, hand, plant(check))).some((problem) => problem.check === check)) {
+          if (judge(yield* run(subject, seed, profile, plant(check))).some((problem) => problem.check === check)) {
             return
           }
         }

@@ -1,14 +1,14 @@
 /** The runs that show why each exception is needed. Each run fails a check that an exception waives. */
 import type { Fault } from "../../../../src/challenges/Guarantees.ts"
-import type { Hand, Shape } from "../../../verification/swarm/Hands.ts"
+import type { Profile, Shape } from "../../../verification/swarm/Profiles.ts"
 
-const run = (name: string, seed: number, shape: Shape, level: Hand["level"], ...faults: ReadonlyArray<Fault>) => ({
+const run = (name: string, seed: number, shape: Shape, level: Profile["level"], ...faults: ReadonlyArray<Fault>) => ({
   name,
   seed,
-  hand: { shape, level, faults }
+  profile: { shape, level, faults }
 })
 
-export const showing = [
+export const counterexamples = [
   run("2 simple", 28, "returning", "memory", "restart", "clockSkew"),
   run("append datomic", 1, "contended", "memory"),
   run("3b flood", 1, "steady", "memory", "crashStop"),

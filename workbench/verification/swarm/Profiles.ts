@@ -1,6 +1,6 @@
 /**
- * Deals the levels, faults and loads of a strategy to its seeds, like cards. Independent draws would leave rare pairs
- * untested. A round of consecutive seeds has every pair of a level and a fault, and each round is dealt anew.
+ * Gives each seed of a strategy a profile: a level, faults and a load. Independent draws would leave rare pairs
+ * untested. So a round of consecutive seeds has every pair of a level and a fault, and each round is dealt anew.
  */
 import { Array, Function, type Random } from "effect"
 import type { Fault } from "../../../src/challenges/Guarantees.ts"
@@ -10,7 +10,7 @@ import * as Seeds from "../../world/time/Seeds.ts"
 import { isFrugal } from "./Hints.ts"
 import { dependsOn, faultsOf, levelsOf, type Subject, waived } from "./Subjects.ts"
 
-export interface Hand {
+export interface Profile {
   readonly level: DurabilityLevel
   readonly faults: ReadonlyArray<Fault>
   readonly shape: Shape
@@ -31,25 +31,25 @@ export const lasting = [
   "storePartition"
 ] as const
 
-export const of = (subject: Subject, seed: string): Hand => {
+export const of = (subject: Subject, seed: string): Profile => {
   const [index, length] = [Number(seed) - 1, roundLength(subject)]
   return deal(subject, Math.floor(index / length))[index % length]!
 }
 
 export const roundLength = Function.memoize((subject: Subject): number => deal(subject, 0).length)
 
-/** Whether the other faults of a hand waive no check that this fault alone would leave in force. */
-export const isFairTo = (subject: Subject, { faults, level }: Omit<Hand, "shape">, fault: Fault): boolean =>
+/** Whether the other faults of a profile waive no check that this fault alone would leave in force. */
+export const isFairTo = (subject: Subject, { faults, level }: Omit<Profile, "shape">, fault: Fault): boolean =>
   Array.difference(waived(subject, level, faults), waived(subject, level, alone(fault))).length === 0
 
 /** The fewest faults with which a run has this fault. */
 export const alone = (fault: Fault): ReadonlyArray<Fault> =>
   fault === "overlappingRestarts" ? ["restart", fault] : [fault]
 
-const deal = (subject: Subject, round: number): ReadonlyArray<Hand> => {
+const deal = (subject: Subject, round: number): ReadonlyArray<Profile> => {
   const random = Seeds.random(`${subject.name}/${round}`, "hands")
   const levels = levelsOf(subject)
-  const hand = (shape: Shape, wanted: ReadonlyArray<Fault> = [], level = Draw.pick(random, levels)): Hand => ({
+  const profile = (shape: Shape, wanted: ReadonlyArray<Fault> = [], level = Draw.pick(random, levels)): Profile => ({
     level,
     shape,
     faults: Array.intersection(wanted, faultsOf(subject, level))
@@ -59,77 +59,77 @@ const deal = (subject: Subject, round: number): ReadonlyArray<Hand> => {
   const hasOrder = workload === "kafka" || workload.startsWith("txn")
   const storesLog = hasOrder && dependsOn(subject, "the store")
   const anyShape = () => Draw.pick(random, ["steady", "returning", "idle"] as const)
-  const only = (condition: boolean, ...hands: ReadonlyArray<Hand>) => (condition ? hands : [])
+  const only = (condition: boolean, ...profiles: ReadonlyArray<Profile>) => (condition ? profiles : [])
   return Draw.shuffle(random, [
-    hand("official"),
-    hand("bursts"),
-    hand("moving", ["partition"]),
-    ...only(isFrugal(subject), hand("long"), hand("large", ["partition", ...sometimes("restart")])),
-    ...only(flags.nodeCount > 1, hand("wide", ["lastingPartition", ...sometimes("crashStop")])),
-    ...only(storesLog && isFrugal(subject), hand("contended", ["multiwayPartition"])),
+    profile("official"),
+    profile("bursts"),
+    profile("moving", ["partition"]),
+    ...only(isFrugal(subject), profile("long"), profile("large", ["partition", ...sometimes("restart")])),
+    ...only(flags.nodeCount > 1, profile("wide", ["lastingPartition", ...sometimes("crashStop")])),
+    ...only(storesLog && isFrugal(subject), profile("contended", ["multiwayPartition"])),
     ...only(
       storesLog,
-      hand("boundary", ["restart", ...sometimes("lastingPartition")]),
-      hand("boundary", [
+      profile("boundary", ["restart", ...sometimes("lastingPartition")]),
+      profile("boundary", [
         "storePartition",
         Draw.pick(random, ["linkFailure", "asymmetricPartition", "crashStop"] as const)
       ])
     ),
-    ...only(levels.includes("synced"), hand("boundary", ["restart", ...sometimes("diskFull")], "synced")),
+    ...only(levels.includes("synced"), profile("boundary", ["restart", ...sometimes("diskFull")], "synced")),
     // A node without a disk must not use an offset or a version again. Few of its restarts put that to the test.
     ...only(
       hasOrder && levels.includes("replicated"),
-      ...Array.replicate(hand("returning", ["restart", "partition", "clockSkew"], "replicated"), 3),
-      hand("returning", ["restart", "partition"], "memory"),
-      hand("returning", ["restart", "linkFailure", "crashStop"], "memory")
+      ...Array.replicate(profile("returning", ["restart", "partition", "clockSkew"], "replicated"), 3),
+      profile("returning", ["restart", "partition"], "memory"),
+      profile("returning", ["restart", "linkFailure", "crashStop"], "memory")
     ),
     ...levels.flatMap((level) => withFaults(subject, level, random))
   ]).concat(
     only(
       flags.nodeCount > 1,
-      hand("idle", [Draw.pick(random, ["partition", "partition", "lastingPartition"] as const)])
+      profile("idle", [Draw.pick(random, ["partition", "partition", "lastingPartition"] as const)])
     ),
     levels.flatMap((level) =>
       only(
         faultsOf(subject, level).includes("restart"),
-        hand("idle", ["restart", ...sometimes("clockSkew"), ...sometimes("partition")], level),
+        profile("idle", ["restart", ...sometimes("clockSkew"), ...sometimes("partition")], level),
         // A restarted node may have a wrong clock and too few peers, or get messages from before its crash.
-        hand(anyShape(), ["restart", "clockSkew", "partition"], level),
-        hand(anyShape(), ["restart", "reorder", ...sometimes("duplicate")], level)
+        profile(anyShape(), ["restart", "clockSkew", "partition"], level),
+        profile(anyShape(), ["restart", "reorder", ...sometimes("duplicate")], level)
       )
     )
   )
 }
 
 /**
- * Each hand has only some kinds of fault, so that no kind always hides another. Every fault is in a hand that is fair
- * to it. The number of hands is the same in every round.
+ * Each profile has only some kinds of fault, so that no kind always hides another. Every fault is in a profile that is
+ * fair to it. The number of profiles is the same in every round.
  */
-const withFaults = (subject: Subject, level: DurabilityLevel, random: Random.Random): ReadonlyArray<Hand> => {
+const withFaults = (subject: Subject, level: DurabilityLevel, random: Random.Random): ReadonlyArray<Profile> => {
   const affecting = Draw.shuffle(random, faultsOf(subject, level))
   const waivedBy = (faults: ReadonlyArray<Fault>) => waived(subject, level, faults).toSorted().join()
-  const hands = [...Map.groupBy(affecting, (fault) => waivedBy(alone(fault))).values()].flatMap((alike) => {
+  const profiles = [...Map.groupBy(affecting, (fault) => waivedBy(alone(fault))).values()].flatMap((alike) => {
     const pairs: Array<Array<Fault>> = Array.chunksOf(Array.intersection(alike, lasting), 2)
     return pairs.length > 0 ? pairs : [[...alone(alike[0]!)]]
   })
   if (affecting.includes("restart") && waivedBy(["restart"]) === waivedBy([])) {
     // A restart is hardest if the node cannot reach its peers, or cannot trust its clock.
-    const withRestart = Draw.pick(random, hands)
+    const withRestart = Draw.pick(random, profiles)
     withRestart.push(...(waivedBy([...withRestart, "restart"]) === waivedBy(withRestart) ? alone("restart") : []))
-    hands.push(Array.intersection(["restart", "clockSkew"] as const, affecting))
-    hands.push(Array.intersection(["restart", "partition"] as const, affecting))
+    profiles.push(Array.intersection(["restart", "clockSkew"] as const, affecting))
+    profiles.push(Array.intersection(["restart", "partition"] as const, affecting))
   }
   for (const fault of Array.difference(affecting, lasting)) {
     const isFair = (faults: ReadonlyArray<Fault>) => isFairTo(subject, { faults, level }, fault)
-    for (const hand of Draw.shuffle(random, hands)) {
-      const more = [...hand, ...alone(fault)]
-      const isDue = isFair(more) && !hands.some((other) => other.includes(fault) && isFair(other))
-      if ((isDue || Draw.chance(random, 0.15)) && waivedBy(more) === waivedBy(hand)) {
-        hand.push(...alone(fault))
+    for (const profile of Draw.shuffle(random, profiles)) {
+      const more = [...profile, ...alone(fault)]
+      const isDue = isFair(more) && !profiles.some((other) => other.includes(fault) && isFair(other))
+      if ((isDue || Draw.chance(random, 0.15)) && waivedBy(more) === waivedBy(profile)) {
+        profile.push(...alone(fault))
       }
     }
   }
-  return hands.map((faults) => ({
+  return profiles.map((faults) => ({
     level,
     faults: Array.dedupe(faults),
     shape: Draw.pick(random, ["steady", "bursts", faults.includes("restart") ? "steady" : "trickle"] as const)
