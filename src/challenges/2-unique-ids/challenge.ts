@@ -23,11 +23,7 @@ export const challenge2: Challenge = {
   title: "Unique ID generation",
   ...official["2"],
   strategies: {
-    counter: {
-      summary: "node id, incarnation and a counter, no messages",
-      layer: counter.layer,
-      ...independent
-    },
+    counter: { summary: "node id, incarnation and a counter, no messages", layer: counter.layer, ...independent },
     simple: { summary: "node id, start time and a counter, no messages", layer: simple.layer, ...byClock },
     snowflake: {
       summary: "time-ordered 63-bit ids, no messages, unique over crashes unless the clock steps back",

@@ -41,12 +41,7 @@ export const availableAppend: Challenge = {
   id: "append-available",
   title: "Totally available lists",
   workload: "txn-list-append",
-  flags: {
-    ...append.flags,
-    nemesis: "partition",
-    availability: "total",
-    consistencyModels: "read-committed"
-  },
+  flags: { ...append.flags, nemesis: "partition", availability: "total", consistencyModels: "read-committed" },
   strategies: {
     leaderless: {
       summary:

@@ -35,14 +35,11 @@ const renumbering = Guarantees.except(overAnyLink, {
   consequence: "The node numbers its values from 0 again, so the others ignore them."
 })
 
-const keepsAsking = Guarantees.except(
-  { ...renumbering, ...Guarantees.eventual(10, "every link") },
-  {
-    faults: ["crashStop"],
-    waives: ["durability", "convergence"],
-    consequence: "The nodes keep asking the silent node, and in a small cluster no other."
-  }
-)
+const keepsAsking = Guarantees.except(renumbering, {
+  faults: ["crashStop"],
+  waives: ["durability", "convergence"],
+  consequence: "The nodes keep asking the silent node, and in a small cluster no other."
+})
 
 const design = (layer: Strategy["layer"], guarantees: Guarantees.Guarantees, summary: string): Strategy => ({
   summary,
@@ -113,7 +110,7 @@ export const ofOtherAuthors = {
   ),
   "vector-gossip-silent": design(
     vectorGossip.layer("silent"),
-    keepsAsking,
+    { ...keepsAsking, readAge: overFixedLinks.readAge },
     "a vector clock to the half of the nodes that has been silent for longest, answered by what it lacks"
   )
 }

@@ -21,11 +21,7 @@ export const of5b: Challenge["strategies"] = {
     needs: { read: [], write: ["the first node"] },
     readAge: { seconds: 2, through: ["the first node"] }
   },
-  leader: {
-    summary: "the first node owns all logs and stores segments in lin-kv",
-    layer: leader.layer,
-    ...owned
-  },
+  leader: { summary: "the first node owns all logs and stores segments in lin-kv", layer: leader.layer, ...owned },
   cas: {
     summary: "logs have no owner; nodes write segments to lin-kv by compare-and-set",
     layer: cas.layer,
