@@ -31,6 +31,7 @@ const byPrecedence = [
       inFolders("{test,examples}"),
       inFolders("workbench/test/{data,docs,gate,plan,record}"),
       "workbench/test/*.test.ts",
+      "workbench/test/cli/surface.test.ts",
       withSuffix("unit")
     ]
   },
