@@ -1,7 +1,7 @@
 /** Finds lost updates and stale reads in the log of the key-value stores, whose messages have a known form. */
-import { Function } from "effect"
+import { Function, Predicate } from "effect"
 import type { Anomaly } from "../checkers/Verdict.ts"
-import { canonical, label, same } from "../data/JsonValue.ts"
+import { canonical, label, same as isSameJson } from "../data/JsonValue.ts"
 import { maxOf, minOf } from "../data/Extremes.ts"
 import { firstWhere } from "../data/Sorted.ts"
 import type { Call } from "../record/History.ts"
@@ -56,7 +56,7 @@ const stuckReadsBefore = (run: Run, call: Call): ReadonlyArray<Access> => {
   )
   return [...Map.groupBy(own, userOf).values()].flatMap((ofKey) => {
     const [before, last] = ofKey.slice(-2)
-    return before && last && isStale(before) && isStale(last) && same(before.value, last.value) ? last : []
+    return before && last && isStale(before) && same(before.value, last.value) && isStale(last) ? last : []
   })
 }
 
@@ -309,3 +309,8 @@ const textOf = (value: unknown): string => (value === undefined ? "none" : canon
 
 const writeOf = ({ answer, asked: { message, sent }, value }: Access) =>
   ({ node: message.src, value: canonical(value), sent, at: answer.sent }) as const
+
+/** Compares two values of a store. They may be whole databases, so sorting their fields is the last resort. */
+const same = (left: unknown, right: unknown): boolean =>
+  Predicate.isObjectOrArray(left) === Predicate.isObjectOrArray(right) &&
+  (JSON.stringify(left) === JSON.stringify(right) || isSameJson(left, right))

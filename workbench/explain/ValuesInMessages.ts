@@ -8,17 +8,17 @@ import { isClient } from "../record/isClient.ts"
 import type { Trace, Traced } from "../record/Trace.ts"
 import type { Written } from "../workloads/Workload.ts"
 
-/** Returns a function that finds which of `values` a message contains. `all` are all writes of the run. */
+/** Returns a function that finds which of `values` a message contains, or `only` one. `all` are all writes. */
 export const finder = <A extends Written>(
   values: ReadonlyArray<A>,
   { messages, requestOf }: Trace,
   all: ReadonlyArray<Written>
-): ((traced: Traced) => ReadonlySet<A>) => {
+): ((traced: Traced, only?: A) => ReadonlySet<A>) => {
   const byValue = Map.groupBy(values, ({ value }) => value)
   const hasKeys = values.some(({ key }) => key !== undefined)
   const withoutValues = values.every(({ key }) => key !== undefined) ? undefined : fieldsWithoutValues(messages)
   const fitsColumns = columnFinder(messages, all)
-  return (traced) => {
+  return (traced, only) => {
     const { body } = traced.message
     // A reply is about the key of its request.
     const about = body["key"] ?? (hasKeys ? requestOf(traced)?.message.body["key"] : undefined)
@@ -29,7 +29,8 @@ export const finder = <A extends Written>(
       !(hasOffset && (isOffset(path) || isInOtherLog(path, untyped(key))))
     const found = new Set<A>()
     if (body.type !== "error") {
-      visit(body, (value, path) => byValue.get(value)?.forEach((each) => isAt(path, each) && found.add(each)))
+      const sought = only === undefined ? byValue : new Map([[only.value, [only]]])
+      visit(body, (value, path) => sought.get(value)?.forEach((each) => isAt(path, each) && found.add(each)))
     }
     return found
   }
@@ -173,42 +174,56 @@ const isInOtherLog = (path: ReadonlyArray<Step>, key: string): boolean => {
  */
 const isNear = (path: ReadonlyArray<Step>, key: string, about: unknown): boolean => {
   const { name: field, within: parent } = path.at(-1)!
-  if (isKeyField(String(field)) || (outlineOf(parent).hasValueField && !isValueField(String(field)))) {
+  const isInOtherField = () => outlineOf(parent).hasValueField && !isValueField(String(field))
+  if (!Array.isArray(parent) && (isKeyField(String(field)) || isInOtherField())) {
     return false
   }
-  const named = path.map(({ within }) => outlineOf(within).keys).findLast(({ length }) => length > 0)
+  const named = path.findLast(({ within }) => !Array.isArray(within) && outlineOf(within).keys.length > 0)
   if (named !== undefined) {
-    return named.includes(key)
+    return outlineOf(named.within).keys.includes(key)
   }
   if (about !== undefined) {
     return untyped(about) === key
   }
   return path.some(({ name, within }, depth) => {
-    const { isOfNumbers, places } = outlineOf(within)
-    const [first, second] = places.get(key) ?? []
-    return Array.isArray(within)
-      ? (Array.isArray(path[depth - 1]?.within) || !isOfNumbers) && Number(first) < Number(name)
-      : name === key || (first === name ? second : first) !== undefined
+    if (!Array.isArray(within)) {
+      return (
+        name === key ||
+        (outlineOf(within)
+          .names.get(key)
+          ?.some((other) => other !== name) ??
+          false)
+      )
+    }
+    const mayHoldKey = Array.isArray(path[depth - 1]?.within) || !within.every(Predicate.isNumber)
+    return mayHoldKey && (firstIndexes(within).get(key) ?? Infinity) < Number(name)
   })
 }
 
 /**
- * What {@link isNear} needs of a list or an object. It may be a whole database, so it is read once for all its values.
+ * What {@link isNear} needs of an object. The object may be a whole database, so it is read once for all its values.
  *
  * - `keys`: the values of its fields for keys.
- * - `places`: for each primitive value, its indexes or the names of its fields, except for fields named by a number.
+ * - `names`: for each primitive value, the names of its fields, except for fields that are named by a number.
  */
 const outlineOf = Function.memoize((within: object) => {
-  const isList = Array.isArray(within)
-  const fields = Object.entries(within).filter(([name]) => isList || !/^\d+$/.test(name))
-  const places = new Map<string, Array<string>>()
-  fields.forEach(([name, value]) => Predicate.isObjectOrArray(value) || append(places, untyped(value), name))
-  return {
-    places,
-    keys: isList ? [] : fields.flatMap(([name, value]) => (isKeyField(name) ? untyped(value) : [])),
-    hasValueField: !isList && fields.some(([name]) => isValueField(name)),
-    isOfNumbers: isList && within.every(Predicate.isNumber)
+  const outline = { keys: [] as Array<string>, names: new Map<string, Array<string>>(), hasValueField: false }
+  for (const [name, value] of Object.entries(within)) {
+    outline.hasValueField ||= isValueField(name)
+    if (isKeyField(name)) {
+      outline.keys.push(untyped(value))
+    } else if (!Predicate.isObjectOrArray(value) && !/^\d+$/.test(name)) {
+      append(outline.names, untyped(value), name)
+    }
   }
+  return outline
+})
+
+/** The first index of each primitive value in a list. */
+const firstIndexes = Function.memoize((list: ReadonlyArray<unknown>): ReadonlyMap<string, number> => {
+  const indexes = new Map<string, number>()
+  list.forEach((value, at) => Predicate.isObjectOrArray(value) || getOrInsert(indexes, untyped(value), () => at))
+  return indexes
 })
 
 const isKeyField = (name: string): boolean => /^(key|k)$/i.test(name)
