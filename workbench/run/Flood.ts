@@ -19,7 +19,7 @@ interface Counts {
 
 /** The test that a guard watches. Its journal and its history grow while it runs. */
 export interface Guarded {
-  readonly nodeCount: number
+  readonly nodes: ReadonlyArray<string>
   /** The lengths in seconds of the periods in which messages are counted. */
   readonly periods: ReadonlyArray<number>
   readonly journal: Journal
@@ -38,14 +38,14 @@ export interface Guarded {
  * instead, and from then on {@link pacedGuard} decides.
  */
 export const guard = (test: Guarded): ((now: Counts) => Effect.Effect<void, Flood>) => {
-  const { journal, nodeCount, pace, periods } = test
+  const { journal, nodes, pace, periods } = test
   const zero = { seconds: 0, operations: 0, messages: 0 }
   const counters = periods.map((seconds) => ({ minimum: 50_000 * seconds, since: counter(seconds, zero) }))
   let paced: ReturnType<typeof pacedGuard> | undefined
   const check = (now: Counts): Flood | undefined => {
     const [messages] = counters
       .map(({ minimum, since }) => ({ minimum, count: since(now).messages }))
-      .flatMap(({ count, minimum }) => (count > Math.max(minimum, limitAt(now, nodeCount)) ? count : []))
+      .flatMap(({ count, minimum }) => (count > Math.max(minimum, limitAt(now, nodes.length)) ? count : []))
     const isFrozen =
       journal.length > 2 * sampled && journal.at(-1)!.timeNanos - journal.at(-2 * sampled)!.timeNanos < 1e6
     const polls = messages !== undefined || isFrozen ? pollsIn(journal.slice(-sampled)) : []
@@ -110,7 +110,8 @@ const pollsIn = (entries: Journal): ReadonlyArray<string> => {
  * Stops a paced test whose loops get nowhere: they multiply or keep a client waiting, and their answers stay the same.
  * A loop is always allowed for each pair of nodes, and for each node and unanswered request.
  */
-const pacedGuard = ({ faults, history: soFar, journal, nodeCount }: Guarded) => {
+const pacedGuard = ({ faults, history: soFar, journal, nodes }: Guarded) => {
+  const nodeCount = nodes.length
   const since = counter(0.1, { seconds: -Infinity, operations: 0, messages: 0 })
   const sentInLast = (seconds: number) =>
     journal
@@ -131,14 +132,17 @@ const pacedGuard = ({ faults, history: soFar, journal, nodeCount }: Guarded) => 
   }
 
   const stalled = (now: Counts, history: History): Flood | undefined => {
-    if (now.seconds < lookedSeconds + 1) {
+    const long = [...waiting.values()].filter((nanos) => now.seconds - nanos / 1e9 >= stallSeconds)
+    if (long.length === 0 || now.seconds < lookedSeconds + 1) {
       return undefined
     }
-    const calmNanos = maxOf(FaultsInForce.periods(history, faults).map(({ to = Infinity }) => to + recoveryNanos))
-    const overdue = [...waiting.values()].filter(
-      (nanos) => nanos >= calmNanos && now.seconds - nanos / 1e9 >= stallSeconds
+    lookedSeconds = now.seconds
+    // A cut between nodes cannot delay nodes that only talk to stores.
+    const havePeers = journal.some(({ message }) => nodes.includes(message.src) && nodes.includes(message.dest))
+    const excuses = FaultsInForce.periods(history, faults).filter(
+      (fault) => havePeers || fault.effect !== "isolated" || !fault.nodes.every((node) => nodes.includes(node))
     )
-    lookedSeconds = overdue.length === 0 ? lookedSeconds : now.seconds
+    const overdue = long.filter((nanos) => excuses.every(({ to = Infinity }) => nanos >= to + recoveryNanos))
     const sent = overdue.length === 0 ? [] : sentInLast(1)
     const { ended, open } = streaksIn(sent)
     // If other clients are answered, a request may just be unlucky in the competition for a lock.
