@@ -13,14 +13,18 @@ export const within =
   <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E | Timeout, R> =>
     Effect.timeoutOrElse(effect, { duration, orElse: () => Effect.fail(new Timeout({ text })) })
 
-/** Makes a schedule follow the monotonic clock. `Schedule.fixed` and `Schedule.upTo` otherwise use the wall clock. */
+/**
+ * Makes a schedule follow the monotonic clock. `Schedule.fixed` and `Schedule.upTo` otherwise use the wall clock. The
+ * schedule starts at its first step, so a retry that is never needed costs almost nothing.
+ */
 export const monotonic = <Output, Input>(
   schedule: Schedule.Schedule<Output, Input>
 ): Schedule.Schedule<Output, Input> =>
   Schedule.fromStep(
     Effect.map(
-      Schedule.toStep(schedule),
-      (step) => (_wallMillis: number, input: Input) => Effect.flatMap(nowMillis, (now) => step(now, input))
+      Effect.cached(Schedule.toStep(schedule)),
+      (start) => (_wallMillis: number, input: Input) =>
+        Effect.flatMap(start, (step) => Effect.flatMap(nowMillis, (now) => step(now, input)))
     )
   )
 

@@ -14,6 +14,7 @@ const watchTimers = Effect.fnUntraced(function* (stopped?: string) {
   const standard = yield* Effect.provide(Timers, Timers.layer)
   const fired = new Set<string>()
   const settings = Layer.succeed(Timers, {
+    ...standard,
     recur: (name, schedule, effect) =>
       name === stopped
         ? Effect.void
