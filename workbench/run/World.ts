@@ -1,5 +1,6 @@
 /** Time, network and host of a simulation. */
 import { Effect } from "effect"
+import type * as LimitedDisk from "../world/disk/LimitedDisk.ts"
 import * as Network from "../world/network/Network.ts"
 import * as InProcess from "../world/hosts/InProcess.ts"
 import type { NodeHost } from "../world/hosts/NodeHost.ts"
@@ -8,7 +9,7 @@ import type { FiberOrder } from "../world/time/FiberOrder.ts"
 import * as Seeds from "../world/time/Seeds.ts"
 import * as VirtualTime from "../world/time/VirtualTime.ts"
 
-export interface Setting extends Network.NetworkOptions, Pick<InProcess.Options, "diskLimits"> {
+export interface Setting extends Network.NetworkOptions {
   readonly seed: string
   readonly skewMillis?: ((node: string) => number) | undefined
   readonly order?: DeliveryOrder | undefined
@@ -17,6 +18,8 @@ export interface Setting extends Network.NetworkOptions, Pick<InProcess.Options,
   readonly random?: Seeds.Sources
   /** The longest time that a node takes to start, 0 by default. */
   readonly startupMillis?: number
+  /** The speed of the nodes' disks, which is unlimited by default. */
+  readonly diskLimits?: LimitedDisk.Limits
 }
 
 export interface World {

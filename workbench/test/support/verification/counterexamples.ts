@@ -44,7 +44,7 @@ export const counterexamples = [
   run("4 shared-cas", 10, "bursts", "memory", "linkFailure"),
   run("4 shared-cas", 1, "bursts", "memory", "asymmetricPartition"),
   run("4 shared-cas", 1, "bursts", "memory", "crashStop"),
-  run("4 shared-cas", 17, "bursts", "memory", "storePartition"),
+  run("4 shared-cas", 18, "bursts", "memory", "storePartition"),
   run("4 shared-cas", 444, "steady", "memory", "partition"),
   run("4 shared-cas", 1005, "steady", "memory", "pause"),
   run("4 shared-cas", 150, "steady", "memory", "restart"),
