@@ -47,6 +47,8 @@ export const draw = (
   const isProducer = Draw.chance(random, 0.2)
   const rate = isProducer ? 40 : Draw.pick(random, [10, 10, 20, 30])
   const asked = Draw.shuffle(random, nodes).slice(0, Draw.pick(random, [1, 2, Infinity, Infinity, Infinity]))
+  // The guarantees assume room for twice the ordinary load, and a value's key and id take about 60 characters.
+  const maxCharacters = Math.max(0, batched / rate / 2 - 60)
   const steady: Load = {
     shape,
     rate,
@@ -55,7 +57,7 @@ export const draw = (
     seconds: faults.includes("reorder")
       ? 6
       : Draw.pick(random, faults.includes("restart") ? [faults.includes("partition") ? 6 : 3, 6] : [2, 2, 3, 4]),
-    characters: Math.round((Draw.pick(random, [0, 0.05, 0.25]) * batched) / rate),
+    characters: Math.round(Math.min((Draw.pick(random, [0, 0.05, 0.25]) * batched) / rate, maxCharacters)),
     reads: isProducer ? 0 : 1,
     keys: isProducer ? 1 : Draw.pick(random, [2, 3, 10]),
     writesPerKey: isProducer ? 1_000 : Draw.pick(random, [1, 16, 16]),

@@ -17,7 +17,11 @@ export const of5b: Challenge["strategies"] = {
   "read-replicas": {
     summary: "the first node makes all changes, and every node reads from its replica, which may be stale",
     layer: readReplicas.layer,
-    ...onFirstNode,
+    ...Guarantees.except(onFirstNode, {
+      faults: ["crashStop"],
+      waives: ["convergence"],
+      consequence: "If that is the first node, each replica keeps just the records that it had fetched."
+    }),
     needs: { read: [], write: ["the first node"] },
     readAge: { seconds: 2, through: ["the first node"] }
   },

@@ -51,6 +51,7 @@ export const counterexamples = [
   run("5b sharded", 1, "contended", "memory", "multiwayPartition"),
   run("5b simple", 1, "returning", "memory", "restart"),
   run("5b read-replicas", 1, "returning", "memory", "restart"),
+  run("5b read-replicas", 16, "steady", "memory", "crashStop"),
   run("5b simple", 2, "steady", "memory", "duplicate"),
   run("5c leaderless", 1, "steady", "memory", "crashStop"),
   run("5c leaderless", 5, "returning", "memory", "restart", "overlappingRestarts"),
