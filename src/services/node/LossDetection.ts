@@ -11,23 +11,34 @@ export interface Receiver {
   readonly replies: number
   /** The id of the newest request that the receiver has answered. */
   readonly newestAnswered: number
+  /** The highest number among the last transmissions of the answered calls. The reply may be to an earlier one. */
+  readonly newestTransmission: number
   /** The number of probes that were sent to the receiver. */
   readonly probes: number
   /** For how many looks a long call relies on probes. It doubles each time, as the link may only be very slow. */
   readonly maxLooks: number
 }
 
-export const unknownReceiver: Receiver = { replies: 0, newestAnswered: 0, probes: 0, maxLooks: 16 }
+export const unknownReceiver: Receiver = {
+  replies: 0,
+  newestAnswered: 0,
+  newestTransmission: 0,
+  probes: 0,
+  maxLooks: 16
+}
 
-export const withReply = (receiver: Receiver, inReplyTo: number): Receiver => ({
+export const withReply = (receiver: Receiver, inReplyTo: number, transmission: number = 0): Receiver => ({
   ...receiver,
   replies: receiver.replies + 1,
-  newestAnswered: Math.max(receiver.newestAnswered, inReplyTo)
+  newestAnswered: Math.max(receiver.newestAnswered, inReplyTo),
+  newestTransmission: Math.max(receiver.newestTransmission, transmission)
 })
 
 /** A call that has no reply yet. */
 export interface Call {
-  /** The id of the first call that began after this call's request was last sent. */
+  /** The number of the call's last transmission, among all that this node has made. */
+  readonly transmission: number
+  /** The id of the first call that began after that transmission. */
   readonly firstLaterId: number
   /** How often the call has looked since then. */
   readonly looks: number
@@ -43,8 +54,9 @@ export const decide = (call: Call, receiver: Receiver, isLong: boolean): readonl
     return ["Send", receiver]
   }
   if (!isLong) {
-    // A short call is its own probe. But while earlier calls are being answered, it is probably queued behind them.
-    return [receiver.replies === call.seen.replies ? "Send" : "Wait", receiver]
+    // A short call is its own probe. But while earlier transmissions are answered, it is probably queued behind them.
+    const isQueued = receiver.replies > call.seen.replies && receiver.newestTransmission < call.transmission
+    return [isQueued ? "Wait" : "Send", receiver]
   }
   if (call.looks >= receiver.maxLooks) {
     // Without this limit, a call would wait for ever for a receiver that ignores probes, such as a test's fake peer.

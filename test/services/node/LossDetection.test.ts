@@ -64,14 +64,30 @@ describe("an idempotent call to a busy receiver", () => {
   )
 })
 
+describe("many short calls to a receiver that was cut off", () => {
+  it.effect("are all answered within one step after the heal", () =>
+    Effect.gen(function* () {
+      const n0 = () => Effect.map(Clock.currentTimeMillis, (now) => (now < 3_000 ? undefined : { type: "ping_ok" }))
+      const { context } = yield* TestNode.services({ nodeIds: ["n0", "n1"], peers: { n0 } })
+      const options = { schedule: Schedule.spaced("1 second") }
+      const call = (number: number) =>
+        Effect.delay(Context.get(context, Node).call(Ping, NodeId.make("n0"), { number }, options), 40 * number)
+      yield* withTime(Effect.forEach(Array.range(0, 19), call, { concurrency: "unbounded" }))
+      assert.isBelow(yield* Clock.currentTimeMillis, 4_000)
+    })
+  )
+})
+
 describe("the rule for lost messages", () => {
   const seen = { ...unknownReceiver, replies: 3, newestAnswered: 6, probes: 1 }
-  const call = { firstLaterId: 8, looks: 0, seen }
+  const call = { transmission: 20, firstLaterId: 8, looks: 0, seen }
 
   it.each([
     { isLong: false, since: "silence", receiver: seen, decision: "Send" },
     { isLong: false, since: "a reply to an earlier call", receiver: withReply(seen, 5), decision: "Wait" },
     { isLong: false, since: "a reply to a later call", receiver: withReply(seen, 8), decision: "Send" },
+    { isLong: false, since: "a reply to a later transmission", receiver: withReply(seen, 5, 21), decision: "Send" },
+    { isLong: true, since: "a reply to a later transmission", receiver: withReply(seen, 5, 21), decision: "Probe" },
     { isLong: true, since: "silence", receiver: seen, decision: "Probe" },
     { isLong: true, since: "a reply to an earlier call", receiver: withReply(seen, 5), decision: "Probe" },
     { isLong: true, since: "a reply to a later call", receiver: withReply(seen, 8), decision: "Send" },
