@@ -64,11 +64,12 @@ describe("an idempotent call to a busy receiver", () => {
   )
 })
 
+const healedAt3s = () => Effect.map(Clock.currentTimeMillis, (now) => (now < 3_000 ? undefined : { type: "ping_ok" }))
+
 describe("many short calls to a receiver that was cut off", () => {
   it.effect("are all answered within one step after the heal", () =>
     Effect.gen(function* () {
-      const n0 = () => Effect.map(Clock.currentTimeMillis, (now) => (now < 3_000 ? undefined : { type: "ping_ok" }))
-      const { context } = yield* TestNode.services({ nodeIds: ["n0", "n1"], peers: { n0 } })
+      const { context } = yield* TestNode.services({ nodeIds: ["n0", "n1"], peers: { n0: healedAt3s } })
       const options = { schedule: Schedule.spaced("1 second") }
       const call = (number: number) =>
         Effect.delay(Context.get(context, Node).call(Ping, NodeId.make("n0"), { number }, options), 40 * number)
