@@ -166,12 +166,13 @@ export const reusesPositions: Exception = {
 export const leaderless = (...before: ReadonlyArray<string>): Guarantees =>
   except(
     { ...replicated, ...eventual(10, "every node"), start: { needs: ["a majority"], before, unlessJournal: true } },
-    { faults: ["crashStop"], waives: ["durability"], consequence: "Reads return no new data." },
+    { faults: ["crashStop"], waives: ["durability"], consequence: "No write is lost, but reads return no new data." },
     {
       faults: ["linkFailure", "asymmetricPartition"],
       onlyWith: "restart",
       waives: ["freshness"],
-      consequence: "Reads return no new data until the first node, or by chance another, has heard from every node."
+      consequence:
+        "Reads return no new data until some node has heard from all others. Usually that is the first node, which collects their reports."
     },
     reusesPositions,
     { ...reusesPositions, faults: ["clockSkew"], onlyWith: "restart", onlyAt: ["memory"], waives: ["uniqueness"] }

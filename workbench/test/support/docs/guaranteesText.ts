@@ -155,7 +155,7 @@ const columns = {
 
 const ofStart = ({ before, needs, unlessJournal }: NonNullable<Strategy["start"]>): string => {
   const requests = either(before.map((name) => (name === "read" || name === "write" ? `a ${name}` : code(name))))
-  return `${all(needs)} before it answers ${requests}${unlessJournal ? ", unless it has a journal" : ""}`
+  return `${all(needs)} before it answers ${requests}${unlessJournal ? ", unless its disk has its earlier writes" : ""}`
 }
 
 const excepted = ({ consequence, faults: some, onlyAt, onlyWith, waives }: Exception): string => {
