@@ -23,7 +23,9 @@ export const remarks = (record: Trace.Source & { history: History }, binding: Cl
   Array.from(byKind(record.history, binding), ([f, silences]) => {
     const inTime = hasLateReply(record, silences) ? " in time" : ""
     const periods = together(silences).map((some) => {
-      const from = Math.ceil(maxOf(some.map(({ answeredAt }) => answeredAt)) / 1e8) / 10
+      const lastAnswer = Math.ceil(maxOf(some.map(({ answeredAt }) => answeredAt)) / 1e8)
+      const firstOpen = Math.floor(minOf(some.map(({ timedOut }) => beganAt(timedOut[0]!))) / 1e8)
+      const from = Math.max(lastAnswer, firstOpen) / 10
       return `from ${from} s to the end at ${list(some.map(({ node }) => node).toSorted())}`
     })
     const count = silences.flatMap(({ timedOut }) => timedOut).length

@@ -14,6 +14,8 @@ export interface Reaction {
   readonly position: number
   readonly changes: ReadonlyArray<Change>
   readonly logged: ReadonlyArray<string>
+  /** The ids of the messages that the node got from its stdin, if it may get them late or several at once. */
+  readonly read?: ReadonlyArray<number>
 }
 
 export interface Reactions {
@@ -93,6 +95,7 @@ const reactionOf = ({ originNanos }: Run, { before, turns }: Group): Reaction =>
     node,
     time: Math.round(timeNanos - originNanos),
     position,
+    read: turns.flatMap(({ read = [] }) => read),
     changes: before === undefined ? [] : changesOf(node, before, variables),
     // Many libraries log every message, which the steps show anyway.
     logged: condensed(turns.flatMap(({ logged }) => logged)).filter((line) => !/^\s*$|^\s+at |"type":/.test(line))

@@ -1,5 +1,6 @@
 /** Puts the rows of an explanation into words. */
 import { abridge } from "../data/DisplayText.ts"
+import { list } from "../data/list.ts"
 import { seconds } from "../checkers/findings/Description.ts"
 import { isClient } from "../record/isClient.ts"
 import { isBetweenServers, type Traced } from "../record/Trace.ts"
@@ -34,7 +35,10 @@ export const make = (
     const number = traced && proof.transactions.get(run.trace.requestOf(traced) ?? traced)
     const changes = changesIn(run, row)
     const shown = changes.length > maxChanges ? changes.slice(0, maxChanges - 1) : changes
+    const late = fault === undefined ? readLate(run, rows, row) : undefined
+    const alone = late ? `reads ${late}` : changes.length > 0 ? "wakes up" : "logs"
     const notes = [
+      message !== undefined && late !== undefined && `this includes the effects of ${late}, read only now`,
       ...events.flatMap((event) =>
         fateNotes(run, event).map((note) => (event === row.answer ? `the reply: ${note}` : note))
       ),
@@ -59,7 +63,7 @@ export const make = (
       node,
       text:
         fault?.text ??
-        `${number ? `T${number}: ` : ""}${message?.text ?? (changes.length > 0 ? "wakes up" : "logs")}${answer ? `  ⇒ ${answer.text}${from}` : ""}`,
+        `${number ? `T${number}: ` : ""}${message?.text ?? alone}${answer ? `  ⇒ ${answer.text}${from}` : ""}`,
       ...(message && { message }),
       ...(answer && { answer }),
       ...(fault && { event: { kind: fault.kind, nodes: fault.nodes, links: fault.links } }),
@@ -162,6 +166,20 @@ const orderNotes = (
   )
   return later >= 0 ? [`sent before step ${later + 1}`] : time - sent > 250e6 ? [`sent at ${seconds(sent)}`] : []
 }
+
+/** Names the earlier messages that waited in a node's stdin until this row, whose changes may therefore be theirs. */
+const readLate = ({ isSetup, trace }: Run, rows: ReadonlyArray<Row>, row: Row): string | undefined => {
+  const names = ownEvents(row)
+    .flatMap(({ reaction }) => reaction?.read?.flatMap((id) => trace.byId(id) ?? []) ?? [])
+    .filter((traced) => !isSetup(traced) && !shows(row, traced))
+    .map((traced) => {
+      const step = rows.findIndex((each) => shows(each, traced)) + 1
+      return `the ${traced.message.body.type} ${step > 0 ? `of step ${step}` : `from ${traced.message.src}`}`
+    })
+  return names.length === 0 ? undefined : list(names)
+}
+
+const shows = (row: Row, traced: Traced): boolean => ownEvents(row).some((event) => event.traced === traced)
 
 /** Notes that a restart's changes include those of a message that arrived during the start, which cannot be split. */
 const startNote = (rows: ReadonlyArray<Row>, { event: { node, order, reaction } }: Row): string | false => {

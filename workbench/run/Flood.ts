@@ -8,7 +8,7 @@ import { type History, isClientOperation } from "../record/History.ts"
 import type { Journal, JournalEntry } from "../record/Journal.ts"
 import { contentOf, isBetweenServers, isRequest, isShort } from "../record/Trace.ts"
 
-/** `messages` were sent within a second. If they kept a client waiting, `stalled` has the seconds. */
+/** About `messages` were sent within a second. If they kept a client waiting, `stalled` has the seconds. */
 export class Flood extends Data.TaggedError("Flood")<{ readonly messages: number; readonly stalled?: number }> {}
 
 interface Counts {
@@ -63,6 +63,12 @@ export const guard = (test: Guarded): ((now: Counts) => Effect.Effect<void, Floo
   }
 }
 
+/** The messages that servers sent to each other in the last seconds of a journal, whether or not they have arrived. */
+export const sentInLast = (journal: Journal, seconds: number): Journal =>
+  journal
+    .slice(firstWhere(journal, ({ timeNanos }) => timeNanos > journal.at(-1)!.timeNanos - seconds * 1e9))
+    .filter((entry) => entry.event === "send" && isBetweenServers(entry))
+
 /** The most messages that correct nodes send within a period. */
 const limitAt = ({ operations }: Counts, nodeCount: number): number => {
   const pairs = nodeCount ** 2
@@ -113,10 +119,6 @@ const pollsIn = (entries: Journal): ReadonlyArray<string> => {
 const pacedGuard = ({ faults, history: soFar, journal, nodes }: Guarded) => {
   const nodeCount = nodes.length
   const since = counter(0.1, { seconds: -Infinity, operations: 0, messages: 0 })
-  const sentInLast = (seconds: number) =>
-    journal
-      .slice(firstWhere(journal, ({ timeNanos }) => timeNanos > journal.at(-1)!.timeNanos - seconds * 1e9))
-      .filter((entry) => entry.event === "send" && isBetweenServers(entry))
   /** When each process sent the request that has not been answered. */
   const waiting = new Map<number, number>()
   let [seen, answeredNanos, countedSeconds, lookedSeconds] = [0, 0, -Infinity, -Infinity]
@@ -127,7 +129,8 @@ const pacedGuard = ({ faults, history: soFar, journal, nodes }: Guarded) => {
     const isDue = messages > allowed && now.seconds > countedSeconds + 0.1
     countedSeconds = isDue ? now.seconds : countedSeconds
     const isFlood =
-      messages > Math.max(allowed, limitAt(now, nodeCount)) || (isDue && streaksIn(sentInLast(0.1)).ended === 0)
+      messages > Math.max(allowed, limitAt(now, nodeCount)) ||
+      (isDue && streaksIn(sentInLast(journal, 0.1)).ended === 0)
     return isFlood ? new Flood({ messages }) : undefined
   }
 
@@ -143,7 +146,7 @@ const pacedGuard = ({ faults, history: soFar, journal, nodes }: Guarded) => {
       (fault) => havePeers || fault.effect !== "isolated" || !fault.nodes.every((node) => nodes.includes(node))
     )
     const overdue = long.filter((nanos) => excuses.every(({ to = Infinity }) => nanos >= to + recoveryNanos))
-    const sent = overdue.length === 0 ? [] : sentInLast(1)
+    const sent = overdue.length === 0 ? [] : sentInLast(journal, 1)
     const { ended, open } = streaksIn(sent)
     // If other clients are answered, a request may just be unlucky in the competition for a lock.
     const isStuck = maxOf(overdue) >= answeredNanos || (open >= 100 && ended < 10)

@@ -64,7 +64,9 @@ const causes = {
     `${share} % of the last ${of} messages between servers were the same: ` +
       `${isOneLink ? `${src} sent ${dest === src ? "itself" : dest}` : `${list(senders)} sent`} ${quote(body)}` +
       (asked ? `, one of them in reply to ${quote(asked)}` : "") +
-      (returned ? `. ${returned.src} ${response(returned.body, body)}, and ${returned.dest} sent it again` : ""),
+      (returned ? `. ${returned.src} ${response(returned.body, body)}` : "") +
+      // On several links, the next copy may be one that a node passes on, whatever the answer was.
+      (returned && isOneLink ? `, and ${returned.dest} sent it again` : ""),
     "What does a node do with the answer, or with a message that it has had before? It must not send the same again at once."
   ],
   "repeated-in-vain": ({ body, count, dest, fault, src }: Sent & { count: number; fault: string }) => [

@@ -23,12 +23,15 @@ const log = ({ key }: Log): string => `log ${canonical(key)}`
 const some = ({ values }: Records): string =>
   list([...values.slice(0, 8).map(canonical), ...(values.length > 8 ? [`${values.length - 8} more`] : [])])
 
+const placed = (value: unknown, offset: string | undefined): string =>
+  `record ${canonical(value)}${offset === undefined ? "" : ` at offset ${offset}`}`
+
 const polled = (facts: OneRecord & Client, { by }: Citations): string =>
   `A poll${by(facts.process)} returned ${canonical(facts.value)} from ${log(facts)}`
 
 const repeated = ["What does a node do when a message with a record is repeated? Does it append the record again?"]
 
-const rewound = ["A client polls from offset 5. Which offset does the first record of the reply have?"]
+const rewound = ["From which offset did the client poll, and which offset does the first record of the reply have?"]
 
 const skip = {
   headline: "A record was passed over.",
@@ -133,8 +136,9 @@ export const logs = {
   "nonmonotonic-poll": {
     headline: "A log was read twice.",
     meaning: "A poll returns records that the client's previous poll had returned.",
-    sentence: (facts: Step, { by }) =>
-      `After a poll of ${log(facts)} up to ${canonical(facts.from)} the next${by(facts.process)} began with ${canonical(facts.to)}`,
+    sentence: (facts: Step & { offsets?: ReadonlyArray<string> | undefined }, { by }) =>
+      `After a poll of ${log(facts)} up to ${placed(facts.from, facts.offsets?.[0])}, the next${by(facts.process)} ` +
+      `began with ${placed(facts.to, facts.offsets?.[1])}`,
     questions: { rewound }
   },
   "rewound-poll": {

@@ -125,7 +125,7 @@ export const nodes = {
     meaning:
       "The nodes sent far more messages within a second than any correct design needs, or kept polling in vain while a client waited. The test is stopped.",
     sentence: ({ count, stalled }: { count: number; stalled?: number | undefined }) =>
-      `The nodes sent ${count} messages within a second, and the test was stopped` +
+      `${count} messages were sent between servers within a second, and the test was stopped` +
       (stalled === undefined ? "" : `: a request had been unanswered for ${stalled} s, and no fault explains that`),
     blames: "none"
   },

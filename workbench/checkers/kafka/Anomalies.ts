@@ -129,7 +129,8 @@ export const sendOrder = ({ completions }: Observations): Record<"within" | "acr
 export const stepBack = (
   type: "nonmonotonic-poll" | "nonmonotonic-send",
   operations: readonly [previous: ClientOperation, next: ClientOperation],
-  about: readonly [from: Message, to: Message]
+  about: readonly [from: Message, to: Message],
+  offsets?: ReadonlyArray<string>
 ): AnomalyCase => {
   const [{ log }] = about
   const delta = log.indexOf.get(about[1])! - log.indexOf.get(about[0])!
@@ -138,7 +139,13 @@ export const stepBack = (
     details: { key: log.key, values: valuesOf(about), delta, ops: operations.map(({ index }) => index) },
     about,
     operations,
-    describe: () => ({ kind: type, ...clientOf(log, operations[1]), from: about[0].value, to: about[1].value })
+    describe: () => ({
+      kind: type,
+      ...clientOf(log, operations[1]),
+      from: about[0].value,
+      to: about[1].value,
+      ...(offsets && { offsets })
+    })
   }
 }
 

@@ -77,7 +77,8 @@ const comparePolls = (previous: Completion, next: Completion, log: Log): Anomaly
   }
   const [before, after] = [previous.operation, next.operation]
   if (begin <= end) {
-    return stepBack("nonmonotonic-poll", [before, after], [last!.message, first!.message])
+    const offsets = [`${last!.offset}`, `${first!.offset}`]
+    return stepBack("nonmonotonic-poll", [before, after], [last!.message, first!.message], offsets)
   }
   const { messages, witness, ...skip } = skipped(log, end + 1, begin)
   return {

@@ -42,7 +42,7 @@ describe("the wording", () => {
       seq-kv answered n0 with an old value of "sum", 1: n1 had changed it to 2 at 3.000 s. That store may return old values.
       An older write undid a newer one: n0 wrote "sum" = 1 at 1.000 s, and seq-kv received it only at 4.000 s, after "sum" = 2, which n0 wrote at 2.000 s.
       At 4.000 s n0 wrote "sum" = 1 to seq-kv over the 2 that n1 had written at 3.000 s. When n0 had last read that key, it got 0.
-      50 % of the last 10000 messages between servers were the same: n0 and n2 sent {"type":"news"}, one of them in reply to {"type":"ask"}. n1 answered {"type":"error","code":22}, and n0 sent it again."
+      50 % of the last 10000 messages between servers were the same: n0 and n2 sent {"type":"news"}, one of them in reply to {"type":"ask"}. n1 answered {"type":"error","code":22}."
     `)
   })
 

@@ -3,6 +3,7 @@ import { Effect } from "effect"
 import type { Body } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Journal } from "../../record/Journal.ts"
+import { isBetweenServers } from "../../record/Trace.ts"
 import * as Flood from "../../run/Flood.ts"
 import * as JudgedTest from "../../run/JudgedTest.ts"
 import { programNamed } from "../support/nodes/programs.ts"
@@ -45,6 +46,15 @@ describe("a flood", () => {
       const { record } = yield* JudgedTest.run({ program }, { workload: "broadcast", nodeCount: 2 })
       assert.strictEqual(record.stopped?.name, "endless-messages")
       assert.isBelow(record.journal.length / 2, 10_000)
+    })
+  )
+
+  it.effect("is counted by the messages that servers sent, whether or not they have arrived", () =>
+    Effect.gen(function* () {
+      const program = programNamed("doubles-messages")
+      const { record } = yield* JudgedTest.run({ program }, { workload: "broadcast", nodeCount: 2 })
+      const sent = record.journal.filter((entry) => entry.event === "send" && isBetweenServers(entry))
+      assert.containSubset(record.stopped!.finding, { count: sent.length })
     })
   )
 })

@@ -348,6 +348,10 @@ describe("Kafka", () => {
       )
       assertAnomalies(verdict, ["nonmonotonic-poll"])
       assert.deepStrictEqual(evidenceFor(verdict, "nonmonotonic-poll").indexes, [7, 9])
+      assert.match(
+        evidenceFor(verdict, "nonmonotonic-poll").message,
+        /up to record 2 at offset 1, the next .*began with record 2 at offset 1/
+      )
     })
 
     it("a client whose later send has a lower offset than its earlier send", () => {

@@ -43,7 +43,7 @@ const facts = {
   overlap: raw`Two requests overlap on ${node}: (?<steps>step \d+ arrives before step \d+) is answered`,
   unanswered: raw`${node} never answered the (?<type>\w+) of (?<steps>step \d+)(?:, so the (?<f>\w+) that it belongs to did not succeed)?`,
   stalest: "In this run, seq-kv was as stale as sequential consistency allows .* is usually fresher",
-  faultless: "It needs no fault",
+  faultless: "This smallest run needs no fault",
   needed:
     "(?:The fault is needed: without it|Each fault is needed: without any one of them), this run does not fail in this way"
 }
