@@ -146,7 +146,7 @@ it("is loaded", () => {})`
       const { folder } = yield* Project
       assert.match(
         yield* run(folder, "node_modules/.bin/vitest", "run", "--no-isolate", "--exclude", "written/**"),
-        /Tests .*18 passed/
+        /Tests .*19 passed/
       )
     })
   )
