@@ -11,6 +11,8 @@ import {
   threadIndex
 } from "../record/History.ts"
 import { callsWhere } from "./callsWhere.ts"
+import { errorText } from "./Composite.ts"
+import { abridge } from "../data/DisplayText.ts"
 import type { Anomaly } from "./Verdict.ts"
 
 /** Whether an entry completes a final read successfully. */
@@ -32,5 +34,9 @@ export const unansweredFinalReads = (history: History, options: ClientBinding): 
       )
   return reads
     .filter((read, index) => read.completion?.type !== "ok" && !isRepeated(read, index))
-    .map((call) => found({ kind: "unanswered-final-read", node: nodeName(call.invocation, options) }, entries(call)))
+    .map((call) => {
+      const { completion, invocation } = call
+      const answer = completion && Array.isArray(completion.error) && { error: abridge(errorText(completion), 200) }
+      return found({ kind: "unanswered-final-read", node: nodeName(invocation, options), ...answer }, entries(call))
+    })
 }

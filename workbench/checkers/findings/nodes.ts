@@ -86,10 +86,10 @@ export const nodes = {
   "unanswered-final-read": {
     headline: "A final read failed.",
     meaning: "A read at the end of the test did not succeed, so the state of its node was not checked.",
-    sentence: ({ isLeaderless, node }: { node: string; isLeaderless?: boolean }) =>
+    sentence: ({ error, isLeaderless, node }: { node: string; isLeaderless?: boolean; error?: string }) =>
       isLeaderless
         ? `No node served a final read, though all faults were over. ${node} may refuse as a follower, but a leader must answer`
-        : `The final read of ${node} did not succeed`
+        : `The final read of ${node} did not succeed${colon(error && `it ended with ${error}`)}`
   },
   "unmatched-reply": {
     headline: "A reply matches no request.",

@@ -159,6 +159,15 @@ describe("a message that is too long for its step", () => {
     assert.match(steps.at(-1)!.message!.text, / 6: \[\[0, 100\], …19 more, \[20, 120\], \[21, 121\], …/)
   })
 
+  it("is not said to overlap with another request if no request of its kind succeeded", () => {
+    const { call, explain } = script("broadcast")
+    const refusal = { type: "error", code: 10 }
+    const inner = () => void call(0, { type: "read" }, null, refusal)
+    const read = call(0, { type: "read" }, null, refusal, null, {}, inner)
+    const { facts } = explain({ kind: "never-succeeded", f: "read", count: 2 }, [read]).explanation!
+    assert.deepStrictEqual(facts, [])
+  })
+
   it("keeps the reason at the end of an error", () => {
     const { call, explain } = script("broadcast")
     const read = call(0, { type: "read" }, null, { type: "error", code: 13, text: `${"x".repeat(900)} the reason` })

@@ -131,6 +131,15 @@ describe("A final read", () => {
     assert.deepStrictEqual(unansweredFinalReads(history, { concurrency: 2, nodeCount: 2 }), [])
   })
 
+  it("is reported with the error that the node gave", () => {
+    const [invocation, failure] = tinyHistory(...read(1, "fail"))
+    const history = [invocation!, { ...failure!, error: ["key-does-not-exist", "no such key"] }]
+    assert.strictEqual(
+      unansweredFinalReads(history, { concurrency: 2, nodeCount: 2 })[0]!.message,
+      "The final read of n1 did not succeed: it ended with key-does-not-exist: no such key."
+    )
+  })
+
   it("counts as unanswered if its client never got a reply", () => {
     const history = tinyHistory(...read(0, "fail"), ...read(0, "ok"), ...read(1, "fail"), ...read(1, "fail"))
     const found = unansweredFinalReads(history, { concurrency: 2, nodeCount: 2 })
