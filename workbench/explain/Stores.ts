@@ -129,10 +129,15 @@ export const staleReadsIn = (run: Run, { blamed }: Proof): ReadonlyArray<Access>
  * Whether a node read a key again, or changed it by a cas that proves its knowledge, at once or before position `end`.
  * A repetition at once also counts after `end`, because the read may belong to another request of the same node.
  */
-const isRepeated = ({ answer, next }: Access, end: number): boolean =>
-  next !== undefined &&
-  next.type !== "write" &&
-  (answeredAt(next) < end || (next.asked.position > answer.receivedAt! && next.asked.sent - arrival(answer) < reaction))
+const isRepeated = (read: Access, end: number): boolean => {
+  let { next } = read
+  // An access that began before the answer arrived is no reaction to it, but belongs to a concurrent request.
+  while (next !== undefined && next.asked.position < read.answer.receivedAt!) {
+    next = next.next
+  }
+  const isAtOnce = next !== undefined && next.asked.sent - arrival(read.answer) < reaction
+  return next !== undefined && next.type !== "write" && (answeredAt(next) < end || isAtOnce)
+}
 
 const isDuring = ({ nodeOf }: Run, calls: ReadonlyArray<Call>, { message, sent }: Traced): boolean =>
   calls.some((call) => call.invocation.time <= sent && sent <= endOf(call) && nodeOf(call) === message.src)

@@ -9,6 +9,9 @@ import { browserPath, open } from "../../../support/pages/Browser.ts"
 /** A failed run of `takes-greatest-total.mjs` without its pages. Its cause is of a kind that is no longer found. */
 const released = `${import.meta.dirname}/../../../fixtures/released/runs/e12a08c5/g-counter`
 
+/** The run names the path that this program had then, so a copy of the run gets the present path. */
+const program = "workbench/test/nodes/wrong/counter/takes-greatest-total.mjs"
+
 const anomalyIn = (folder: string) => JSON.parse(readFileSync(`${folder}/results.json`, "utf8")).anomalies[0]
 
 describeProgram("a run of e12a08c5", (it) => {
@@ -39,7 +42,11 @@ describeProgram("a run of e12a08c5", (it) => {
   it.effect("is replayed with the same anomaly, which then has steps", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
-      const { code, stderr } = yield* run(["replay", released, "--out", out])
+      const fileSystem = yield* FileSystem.FileSystem
+      const results = readFileSync(`${released}/results.json`, "utf8")
+      yield* fileSystem.copy(released, `${out}/released`)
+      yield* fileSystem.writeFileString(`${out}/released/results.json`, results.replace(/(?<="bin": ")[^"]+/, program))
+      const { code, stderr } = yield* run(["replay", `${out}/released`, "--out", out])
       assert.strictEqual(code, 1, stderr)
       const { explanation, finding } = anomalyIn(`${out}/latest`)
       assert.deepStrictEqual(finding, anomalyIn(released).finding)
