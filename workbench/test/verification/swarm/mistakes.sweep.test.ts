@@ -64,9 +64,18 @@ describe("a planted mistake", () => {
     it.effect(`fails ${name}`, () =>
       Effect.gen(function* () {
         // A fault may swallow the one wrong reply, or keep the requests of a run from their needs.
-        for (const seed of seeds(3)) {
-          if (judge(yield* run(subject, seed, profile, plant(check))).some((problem) => problem.check === check)) {
+        let tries = 0
+        for (const seed of seeds(12)) {
+          const observed = yield* run(subject, seed, profile, plant(check))
+          if (judge(observed).some((problem) => problem.check === check)) {
             return
+          }
+          // Without the one node that takes writes, a run has no data about which a node could be wrong.
+          const hasNoWrites =
+            subject.strategy.needs.write.includes("the first node") &&
+            observed.conditions.trouble.lasting.some(({ down }) => down.some((id) => id === "n0"))
+          if (!hasNoWrites && ++tries === 3) {
+            break
           }
         }
         assert.fail("The judge has not noticed the mistake")
