@@ -25,7 +25,7 @@ export const remarks = (record: Trace.Source & { history: History }, binding: Cl
     const periods = together(silences).map((some) => {
       const lastAnswer = Math.ceil(maxOf(some.map(({ answeredAt }) => answeredAt)) / 1e8)
       const firstOpen = Math.floor(minOf(some.map(({ timedOut }) => beganAt(timedOut[0]!))) / 1e8)
-      const from = Math.max(lastAnswer, firstOpen) / 10
+      const from = (lastAnswer > 0 ? lastAnswer : firstOpen) / 10
       return `from ${from} s to the end at ${list(some.map(({ node }) => node).toSorted())}`
     })
     const count = silences.flatMap(({ timedOut }) => timedOut).length

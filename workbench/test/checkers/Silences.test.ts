@@ -15,7 +15,7 @@ it.effect("a node that replies after its clients have given up is only said not 
   })
 )
 
-it("a silence begins with its first unanswered request", () => {
+it("a silence without an earlier answer begins with its first unanswered request", () => {
   const write = { f: "write", value: 1 }
   const history = [
     { ...write, index: 0, type: "invoke", process: 0, time: 1.75e9 },

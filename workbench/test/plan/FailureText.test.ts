@@ -60,7 +60,7 @@ describe("an invalid run", () => {
 describe("a kind of request that is never answered again", () => {
   const answered = [...ok(0, "generate", 1), ...ok(1, "generate", 2)]
   const open = [0, 2].flatMap((process) => failed(process, "generate", null))
-  const note = "  note: No generate was answered from 6 s to the end at n0: 2 timed out."
+  const note = "  note: No generate was answered from 1 s to the end at n0: 2 timed out."
 
   it("is only a remark if a fault excuses every request", () => {
     const { lines, report } = judged("unique-ids", true, ...answered, ...during(...open))
@@ -82,6 +82,6 @@ describe("a kind of request that is never answered again", () => {
       ...during(...writes.slice(1).flat())
     )
     assert.strictEqual(report.valid, !strict)
-    assert.include(lines, "  note: No write was answered from 2 s to the end at n0: 3 timed out.")
+    assert.include(lines, "  note: No write was answered from 1 s to the end at n0: 3 timed out.")
   })
 })
