@@ -8,12 +8,11 @@ import { judge } from "../../run/TestResult.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 import * as Watch from "../../world/guests/Watch.ts"
 
-/** Splits its input itself, logs 600 lines for each message, and hands out the same id each time. */
+/** Splits its input itself, and hands out the same id each time. */
 const source = `let handled = 0
 process.stdin.on("data", (chunk) => {
   for (const { src, dest, body } of String(chunk).trim().split("\\n").map((line) => JSON.parse(line))) {
     handled += 1
-    console.error("\\n".repeat(599))
     const reply = { src: dest, dest: src, body: { type: body.type + "_ok", id: 1, in_reply_to: body.msg_id } }
     setTimeout(() => console.log(JSON.stringify(reply)), 1)
   }
@@ -35,7 +34,7 @@ const run = Effect.fnUntraced(
     const record = yield* InProcessTest.run({ program }, workload, options, { watch })
     const { anomalies } = judge("unique-ids", options, record)
     const [evidence] = Evidence.select(anomalies, { ...record, ...options, watch, workload })
-    return { record, steps: evidence!.explanation!.steps }
+    return { steps: evidence!.explanation!.steps }
   },
   Effect.scoped,
   Effect.provide(NodeServices.layer)
@@ -52,15 +51,5 @@ it.effect("a node that reads a message late is not said to wake up", () =>
   Effect.gen(function* () {
     const { steps } = yield* run(2)
     assert.strictEqual(steps[1]!.text, "reads the generate of step 1")
-  })
-)
-
-it.effect("the log of a simulated program begins with the number of lines that were left out", () =>
-  Effect.gen(function* () {
-    const { record } = yield* run(2)
-    const messages = record.journal.filter(({ event, message }) => event === "recv" && message.dest === "n0")
-    const [first, ...rest] = Object.values(record.logs)[0]!
-    assert.strictEqual(first, `[glomers: earlier lines left out: ${600 * messages.length - 1000}]`)
-    assert.lengthOf(rest, 1000)
   })
 )

@@ -121,14 +121,12 @@ export const initFirst = (deliver: (message: Message) => void): ((message: Messa
   }
 }
 
-/**
- * Adds lines to the log of a program and keeps only the last ones, since it may log without end. Returns whether
- * it dropped a line.
- */
-export const keepLast =
-  (log: Array<string>) =>
-  (line: string): boolean =>
-    log.push(truncate(withoutColours(line), keptLength)) > keptLines && log.shift() !== undefined
+/** Adds lines to the log of a program and keeps only the last ones, since it may log without end. */
+export const keepLast = (log: Array<string>) => (line: string) => {
+  if (log.push(truncate(withoutColours(line), keptLength)) > keptLines) {
+    log.shift()
+  }
+}
 
 /** Removes the escape sequences with which programs colour their output. */
 // oxlint-disable-next-line no-control-regex -- These sequences begin with the control character ESC.
