@@ -362,7 +362,7 @@ describe("TestProgram", () => {
         anomalies.map(({ name }) => name),
         ["endless-messages"]
       )
-      assert.isAbove(Number(/ (\d+) messages/.exec(anomalies[0]!.message)?.[1]), 50_000)
+      assert.isAbove(Number(/^(\d+) messages/.exec(anomalies[0]!.message)?.[1]), 50_000)
     })
   )
 
