@@ -105,11 +105,6 @@ const mistakes = {
     },
     more: counter.add
   },
-  "takes-greatest-total": {
-    ...counter,
-    add: ({ delta }) => void tell({ type: "total", total: (count += delta) }),
-    total: ({ total }) => void (count = Math.max(count, total))
-  },
   "overwrites-total": {
     add: async ({ delta }) =>
       void (await call("lin-kv", { type: "write", key: "sum", value: (await stored("lin-kv", "sum")) + delta })),

@@ -23,7 +23,7 @@ const programs: { readonly [name: string]: RegExp | "valid" } = {
   "3d broadcast-by-star": "valid",
   "3e broadcast-in-batches": "valid",
   "4 gives-up-after-conflict": /^Requests fail with “current value \d+ is not \d+”/,
-  "4 syncs-reads-with-same-value": "valid",
+  "4 syncs-with-same-value": "valid",
   "4 reads-stale-totals": /^What makes sure that the store answers with its latest value\?/,
   "4 sends-delta-once": /can an addition be dropped or overwritten\?$/,
   "4 repeats-delta": /count twice\?$/,
