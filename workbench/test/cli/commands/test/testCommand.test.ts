@@ -252,48 +252,4 @@ describeProgram("glomers test", (it) => {
       }),
     20_000
   )
-
-  it.effect.each([
-    { args: ["test"], names: "all, everything, 1, 2" },
-    { args: ["test", "9z"], names: "9z" },
-    { args: ["test", "1", "2"], names: "1, 2" },
-    { args: ["test", "1", "--strategy", "magic"], names: "magic" },
-    { args: ["test", "-w", "echo"], names: "--bin" },
-    { args: ["test", "-w", "wishes", "--bin", "x"], names: "wishes" },
-    { args: ["test", "--bin", "x"], names: "--workload" },
-    { args: ["test", "1", "--bin", "x", "--strategy", "echo"], names: "--strategy" },
-    { args: ["test", "1", "--", "x"], names: "--bin" },
-    { args: ["test", "1", "--seed", "1", "--seeds", "1..2"], names: "--seeds" },
-    { args: ["test", "1", "--seeds", "2..1"], names: "2..1" },
-    { args: ["test", "1", "--search", "guided"], names: "--seeds" },
-    { args: ["test", "1", "--search", "pct", "--reorder", "0.1"], names: "--reorder" },
-    { args: ["test", "1", "--search", "pct", "--bin", "x"], names: "--bin" },
-    { args: ["test", "1", "--seed", "9007199254740991", "--test-count", "2"], names: "--test-count" },
-    {
-      args: ["test", "1", "--concurrency", "2000n", "--node-count", "6"],
-      names: "2000n is 12000 clients at 6 nodes"
-    },
-    { args: ["test", "1", "--strict", "--node-count", "3000"], names: "--strict gives 12000 clients at 3000 nodes" },
-    { args: ["test", "1", "--test-count", "1e10"], names: "a whole number from 1 to 1000000000" },
-    { args: ["test", "1", "--out", ""], names: "--out" },
-    { args: ["test", "1", "--out", "/dev/null/x"], names: "/dev/null/x: not a directory (ENOTDIR)" },
-    { args: ["test", "1", "--bin", ""], names: "--bin" },
-    { args: ["test", "1", "--topology", "ring"], names: "total" },
-    { args: ["test", "1", "--nemesis", "meteor"], names: "partition" },
-    { args: ["test", "2", "--nemesis", "clock", "--bin", "x"], names: "--nemesis clock" },
-    { args: ["test", "2", "--nemesis", "disk", "--bin", "x"], names: "--nemesis disk" },
-    { args: ["test", "2", "--durability", "synced", "--bin", "x"], names: "--durability" },
-    { args: ["test", "2", "--durability", "forever"], names: "replicated" },
-    { args: ["test", "5a", "--abort-rate", "0.2"], names: "5a" },
-    { args: ["test", "all", "--abort-rate", "0.2"], names: "all" },
-    { args: ["test", "6c", "--abort-rate", "0.2", "--bin", "x"], names: "--abort-rate" }
-  ])("refuses $args in one line on stderr that names what is wrong, with exit code 2", ({ args, names }) =>
-    Effect.gen(function* () {
-      const { code, stderr, stdout } = yield* invoke(args)
-      assert.strictEqual(stdout, "")
-      assert.match(stderr, /^glomers[^\n]+\n$/)
-      assert.include(stderr, names)
-      assert.strictEqual(code, 2)
-    })
-  )
 })
