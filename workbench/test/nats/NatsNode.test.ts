@@ -39,6 +39,13 @@ const quietly = <A, E, R>(test: Effect.Effect<A, E, R>) =>
     Effect.provideService(References.MinimumLogLevel, "None")
   )
 
+/** Gives the calls of a test enough time to carry megabytes. */
+const patiently = <A, E, R>(test: Effect.Effect<A, E, R>) =>
+  test.pipe(
+    Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
+    Effect.provideService(Policy.WaitTimeout, Duration.minutes(1))
+  )
+
 describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
   it.live("runs an unchanged challenge, and shows all messages to observers", () =>
     Effect.gen(function* () {
@@ -278,11 +285,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       const offsets = sent.flatMap((result) => ("offset" in result ? [result.offset] : []))
       assert.strictEqual(new Set(offsets).size, 39)
       assert.strictEqual((yield* send(1)).offset, Math.max(...offsets) + 1)
-    }).pipe(
-      Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
-      Effect.provideService(Policy.WaitTimeout, Duration.minutes(1)),
-      quietly
-    )
+    }).pipe(patiently, quietly)
   )
 
   it.live("stores committed offsets that together exceed the value limit, and refuses a single oversized key", () =>
@@ -303,11 +306,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       )
       assert.strictEqual(refusal.code, 12)
       assert.deepStrictEqual((yield* client.call(Kafka.list_committed_offsets, n0, { keys })).offsets, offsets)
-    }).pipe(
-      Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
-      Effect.provideService(Policy.WaitTimeout, Duration.minutes(1)),
-      quietly
-    )
+    }).pipe(patiently, quietly)
   )
 
   it.live("delivers 20 MB to a node that was down", () =>
@@ -331,11 +330,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
         })
         assert.strictEqual(String(msgs[key]![0]![1]).length, 1_000_000)
       }
-    }).pipe(
-      Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
-      Effect.provideService(Policy.WaitTimeout, Duration.minutes(1)),
-      quietly
-    )
+    }).pipe(patiently, quietly)
   )
 
   it.live("sends replies that exceed the server's size limit, but none to a name that is too long", () =>
