@@ -1,17 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { defaultOptions } from "../../checkers/Verdict.ts"
 import { checker } from "../../checkers/SetChecker.ts"
-import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
+import { ok, type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
-const add = (value: unknown): ReadonlyArray<TinyEntry> => [
-  [0, "invoke", "add", value],
-  [0, "ok", "add", value]
-]
+const add = (value: unknown) => ok(0, "add", value)
 
-const read = (...values: ReadonlyArray<unknown>): ReadonlyArray<TinyEntry> => [
-  [1, "invoke", "read"],
-  [1, "ok", "read", values]
-]
+const read = (...values: ReadonlyArray<unknown>) => ok(1, "read", null, values)
 
 // One second passes between two entries.
 const results = (...entries: ReadonlyArray<TinyEntry>) =>

@@ -3,17 +3,11 @@ import { defaultOptions } from "../../checkers/Verdict.ts"
 import { GrowingList, withPrefix } from "../../data/GrowingList.ts"
 import type { History } from "../../record/History.ts"
 import { checker } from "../../checkers/SetChecker.ts"
-import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
+import { ok, type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
-const broadcast = (value: unknown): ReadonlyArray<TinyEntry> => [
-  [0, "invoke", "broadcast", value],
-  [0, "ok", "broadcast", value]
-]
+const broadcast = (value: unknown) => ok(0, "broadcast", value)
 
-const read = (process: number, ...values: ReadonlyArray<unknown>): ReadonlyArray<TinyEntry> => [
-  [process, "invoke", "read"],
-  [process, "ok", "read", values]
-]
+const read = (process: number, ...values: ReadonlyArray<unknown>) => ok(process, "read", null, values)
 
 const finalRead = (process: number, ...values: ReadonlyArray<unknown>): ReadonlyArray<TinyEntry> => [
   [process, "invoke", "read", null, { final: true }],

@@ -5,12 +5,9 @@ import * as Kafka from "../../checkers/kafka/Checker.ts"
 import * as LinKv from "../../checkers/LinKvChecker.ts"
 import * as TxnRwRegister from "../../workloads/TxnRwRegister.ts"
 import { concurrent, serial } from "../support/checkers/elle/registerHistory.ts"
-import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
+import { ok, tinyHistory } from "../support/record/tinyHistory.ts"
 
-const runs = (process: number, f: string, value: unknown, result = value): ReadonlyArray<TinyEntry> => [
-  [process, "invoke", f, value],
-  [process, "ok", f, result]
-]
+const send = (offset: number, value: number) => ok(0, "send", [["send", "a", value]], [["send", "a", [offset, value]]])
 
 const pictureOf = ({ anomalies }: Verdict, name: string) => {
   const picture = anomalies.find((anomaly) => anomaly.name === name)?.picture
@@ -60,12 +57,10 @@ describe("the picture of an anomaly", () => {
   })
 
   it("of a lost record shows its neighbours in the log, and the polls that skipped it", () => {
-    const send = (offset: number, value: number) =>
-      runs(0, "send", [["send", "a", value]], [["send", "a", [offset, value]]])
     const verdict = Kafka.check(
       tinyHistory(
         ...[10, 11, 12, 13, 14, 15, 16].flatMap((value, offset) => send(offset, value)),
-        ...runs(
+        ...ok(
           1,
           "poll",
           [["poll"]],
@@ -81,7 +76,7 @@ describe("the picture of an anomaly", () => {
             ]
           ]
         ),
-        ...runs(
+        ...ok(
           2,
           "poll",
           [["poll"]],
@@ -112,7 +107,7 @@ describe("the picture of an anomaly", () => {
 
   it("of a non-linearizable operation shows the longest valid order before it, and the register's value", () => {
     const verdict = LinKv.check(
-      tinyHistory(...runs(0, "write", [1, 7]), ...runs(1, "cas", [1, [7, 8]]), ...runs(2, "read", [1, null], [1, 7])),
+      tinyHistory(...ok(0, "write", [1, 7]), ...ok(1, "cas", [1, [7, 8]]), ...ok(2, "read", [1, null], [1, 7])),
       defaultOptions
     )
     assert.deepStrictEqual(pictureOf(verdict, "nonlinearizable"), {

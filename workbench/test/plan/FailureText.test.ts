@@ -3,7 +3,7 @@ import { reportOf } from "../../plan/execute.ts"
 import { details } from "../../plan/FailureText.ts"
 import { mainProblem } from "../../plan/TestReport.ts"
 import * as TestOptions from "../../run/TestOptions.ts"
-import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
+import { ok, type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
 /** The report and its lines for a history of two nodes whose entries are a second apart. */
 const judged = (workload: "lin-kv" | "unique-ids", strict: boolean, ...entries: ReadonlyArray<TinyEntry>) => {
@@ -20,10 +20,7 @@ const during = (...entries: ReadonlyArray<TinyEntry>): ReadonlyArray<TinyEntry> 
   ["nemesis", "info", "stop-partition"],
   ["nemesis", "info", "stop-partition", "network-healed"]
 ]
-const ok = (process: number, f: string, value: unknown): ReadonlyArray<TinyEntry> => [
-  [process, "invoke", f, value],
-  [process, "ok", f, value]
-]
+
 const failed = (
   process: number,
   f: string,

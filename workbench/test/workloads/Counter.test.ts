@@ -8,7 +8,7 @@ import { gCounter, pnCounter } from "../../workloads/Counter.ts"
 import type { AnyWorkload } from "../../workloads/Workload.ts"
 import { check as checkRun } from "../../workloads/Workloads.ts"
 import { loadRun } from "../support/stored-runs/recordedRuns.ts"
-import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
+import { ok, type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 import { answering, invokeAll, run, take, testNode } from "../support/workloads/testRun.ts"
 
 const counterNode = () => {
@@ -75,10 +75,7 @@ const restart = (node: string): ReadonlyArray<TinyEntry> => [
   ["nemesis", "info", "stop-crash", ["restarted", [node]]]
 ]
 
-const read = (process: number, value: unknown): ReadonlyArray<TinyEntry> => [
-  [process, "invoke", "read"],
-  [process, "ok", "read", value]
-]
+const read = (process: number, value: unknown) => ok(process, "read", null, value)
 
 const finalRead = (process: number, value: unknown): ReadonlyArray<TinyEntry> => [
   [process, "invoke", "read", null, { final: true }],

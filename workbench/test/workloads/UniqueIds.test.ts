@@ -5,7 +5,7 @@ import { UniqueIds } from "../../../src/protocol/WorkloadCalls.ts"
 import { defaultOptions } from "../../checkers/Verdict.ts"
 import { parse } from "../../data/ExactNumber.ts"
 import { workload } from "../../workloads/UniqueIds.ts"
-import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
+import { ok, type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 import { answering, invokeAll, take, testNode } from "../support/workloads/testRun.ts"
 
 describe("UniqueIds", () => {
@@ -38,10 +38,7 @@ describe("UniqueIds", () => {
   )
 })
 
-const given = (process: number, id: unknown): ReadonlyArray<TinyEntry> => [
-  [process, "invoke", "generate"],
-  [process, "ok", "generate", id]
-]
+const given = (process: number, id: unknown) => ok(process, "generate", null, id)
 
 const check = (...entries: ReadonlyArray<TinyEntry>) => workload.check(tinyHistory(...entries), defaultOptions)
 

@@ -2,26 +2,21 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { defaultOptions } from "../../../checkers/Verdict.ts"
 import * as Kafka from "../../../checkers/kafka/Checker.ts"
-import { type TinyEntry, tinyHistory } from "../../support/record/tinyHistory.ts"
+import { ok, type TinyEntry, tinyHistory } from "../../support/record/tinyHistory.ts"
 import { modelHistory, Step } from "../../support/checkers/kafka/kafkaModel.ts"
 
 type Pairs = ReadonlyArray<readonly [offset: unknown, value: unknown]>
 
-const operation = (process: number, f: string, value: unknown, result = value, more = {}): ReadonlyArray<TinyEntry> => [
-  [process, "invoke", f, value],
-  [process, "ok", f, result, more]
-]
-
-const assign = (process: number, ...keys: ReadonlyArray<string>) => operation(process, "assign", keys)
+const assign = (process: number, ...keys: ReadonlyArray<string>) => ok(process, "assign", keys)
 
 const seek = (process: number, ...keys: ReadonlyArray<string>) =>
-  operation(process, "assign", keys, keys, { "seek-to-beginning": true })
+  ok(process, "assign", keys, keys, { "seek-to-beginning": true })
 
 const send = (process: number, key: string, offset: unknown, value: unknown) =>
-  operation(process, "send", [["send", key, value]], [["send", key, [offset, value]]])
+  ok(process, "send", [["send", key, value]], [["send", key, [offset, value]]])
 
 const poll = (process: number, logs: { readonly [key: string]: Pairs }) =>
-  operation(process, "poll", [["poll"]], [["poll", logs]])
+  ok(process, "poll", [["poll"]], [["poll", logs]])
 
 const lost = (process: number, f: string, value: unknown): ReadonlyArray<TinyEntry> => [
   [process, "invoke", f, value],
@@ -68,7 +63,7 @@ const two = { ...defaultOptions, concurrency: 4, nodeCount: 2 }
 const judgeTwo = (...entries: ReadonlyArray<ReadonlyArray<TinyEntry>>) =>
   Kafka.check(tinyHistory(...entries.flat()), two)
 const list = (process: number, committed: object, more = {}) =>
-  operation(process, "assign", ["k"], ["k"], { committed, ...more })
+  ok(process, "assign", ["k"], ["k"], { committed, ...more })
 const finalList = (process: number, committed: object | null) =>
   list(process, committed as object, { "seek-to-beginning": true, final: true })
 const commitOf1 = [
@@ -147,10 +142,7 @@ describe("Kafka", () => {
     })
 
     it("keys whose polls returned an empty list or null", () => {
-      assertWarnings(
-        check(assign(0, "k"), poll(0, { k: [] }), operation(0, "poll", [["poll"]], [["poll", { k: null }]])),
-        []
-      )
+      assertWarnings(check(assign(0, "k"), poll(0, { k: [] }), ok(0, "poll", [["poll"]], [["poll", { k: null }]])), [])
     })
 
     it("a send without a reply whose message shows up", () => {
@@ -196,7 +188,7 @@ describe("Kafka", () => {
     })
 
     it("unpolled messages, without reporting a loss, if the results of polls are missing", () => {
-      const { anomalies, validity } = check(assign(0, "k"), sends("k", 1), operation(0, "poll", [["poll"]]))
+      const { anomalies, validity } = check(assign(0, "k"), sends("k", 1), ok(0, "poll", [["poll"]]))
       assert.strictEqual(validity, "unknown")
       assert.deepStrictEqual(
         anomalies.map(({ name }) => name),
@@ -505,7 +497,7 @@ describe("Kafka", () => {
 
   describe("tolerates, as Jepsen does,", () => {
     it("transactions whose sends are interleaved with other sends", () => {
-      const transaction = operation(
+      const transaction = ok(
         1,
         "txn",
         [
@@ -571,7 +563,7 @@ describe("Kafka", () => {
     })
 
     it("committed offsets that no client can have committed, if clients record them", () => {
-      const assigned = operation(1, "assign", ["k"], ["k"], { committed: { k: 4 } })
+      const assigned = ok(1, "assign", ["k"], ["k"], { committed: { k: 4 } })
       const verdict = check(sends("k", 1), assign(0, "k"), poll(0, { k: [[0, 1]] }), assigned)
       assertWarnings(verdict, ["phantom-commit"])
       assert.deepStrictEqual(
@@ -764,7 +756,7 @@ describe("Kafka", () => {
     })
 
     it("polls that return no lists of records", () => {
-      const malformed = operation(0, "poll", [["poll"]], [["poll", { k: 5, j: [[0]] }]])
+      const malformed = ok(0, "poll", [["poll"]], [["poll", { k: 5, j: [[0]] }]])
       assertWarnings(check(assign(0, "k", "j"), malformed), ["malformed-value"])
     })
   })

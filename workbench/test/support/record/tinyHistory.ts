@@ -14,3 +14,9 @@ export const tinyHistory = (...entries: ReadonlyArray<TinyEntry>): ReadonlyArray
   entries.map(([process, type, f, value = null, more = {}], index) =>
     Object.assign({ index, time: index * 1_000_000_000, type, process, f, value }, more)
   )
+
+/** An operation that succeeds, with nothing in between. Its completion has the value `result` and the fields `more`. */
+export const ok = (process: number, f: string, value: unknown, result = value, more = {}): ReadonlyArray<TinyEntry> => [
+  [process, "invoke", f, value],
+  [process, "ok", f, result, more]
+]
