@@ -79,6 +79,6 @@ export const onTimer = (replica: Replica): void => {
 /** Sends or offers a peer all items that it has not reported having, and asks it to reply with its counts. */
 export const request = (replica: Offers.Replica, peer: Peer): void => {
   const { parts, runs } = Offers.itemsOrOffer(replica, peer)
-  onAsked(peer, "other")
+  onAsked(peer, "other", true)
   Reports.send(replica, peer, runs, [...parts, askAlways])
 }

@@ -14,6 +14,8 @@ export interface Peer {
   readonly view: ViewId | undefined
   /** Why the peer was asked for a reply, if it has sent nothing since. */
   readonly asked: Reason | undefined
+  /** Whether it was asked to reply in any case. Otherwise silence may just mean that it has the same items. */
+  readonly owesReply: boolean
   /** Whether the topology avoids the peer, because it did not reply although others depend on it. */
   readonly isSuspected: boolean
 }
@@ -31,11 +33,14 @@ export interface Report {
   readonly route: "direct" | "brief" | "to forward" | "forwarded"
 }
 
-const unknown = { have: [], view: undefined, asked: undefined, isSuspected: false }
+const unknown = { have: [], view: undefined, asked: undefined, owesReply: false, isSuspected: false }
 
 export const make = (id: NodeId, index: number): Peer => ({ id, index, ...unknown })
 
-export const onAsked = (peer: Types.Mutable<Peer>, reason: Reason): void => void (peer.asked = reason)
+export const onAsked = (peer: Types.Mutable<Peer>, reason: Reason, mustReply: boolean): void => {
+  peer.asked = reason
+  peer.owesReply ||= mustReply
+}
 
 export const onSuspected = (peer: Types.Mutable<Peer>): void => void (peer.isSuspected = true)
 
@@ -46,8 +51,11 @@ export const onReport = (peer: Types.Mutable<Peer>, { have, route, view }: Repor
   peer.isSuspected = false
   if (route !== "brief") {
     peer.view = view.id
-    // A forwarded message does not show that the peer receives this node's messages.
-    peer.asked = route === "forwarded" ? asked : undefined
+  }
+  // A forwarded message does not show that the peer receives this node's messages.
+  if (route !== "brief" && route !== "forwarded") {
+    peer.asked = undefined
+    peer.owesReply = false
   }
   return asked
 }

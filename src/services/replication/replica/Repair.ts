@@ -44,21 +44,31 @@ export const postponeQuiet = (replica: Replica): void => {
   }
 }
 
-/** Compares counts with a peer. While the application waits for the view to settle, the node does not back off. */
+/**
+ * Compares counts with a peer, if possible one that may lack items. Such a peer must reply. If it does not, nodes are
+ * down or cut off, and one peer at a time could take long to find those that are back. So the node then asks many.
+ * While the application waits for the view to settle, every peer must reply, and the node does not back off.
+ */
 export const onQuietTimer = (replica: Replica): void => {
   const isWaiting = Settling.isAwaited(replica)
-  Reports.ask(replica, Collector.toAsk(replica) ?? choosePeer(replica), isWaiting ? askAlways : askIfDifferent, "loss")
+  const lagging = peersLacking(replica, Logs.counts(replica.logs))
+  const responsive = lagging.filter(({ owesReply }) => !owesReply)
+  const first = Collector.toAsk(replica) ?? oneOf(replica, responsive.length > 0 ? responsive : peersOf(replica))
+  const further = responsive.length < lagging.length ? someOf(replica, lagging, maxFurtherPeers) : []
+  for (const peer of new Set([first, ...further])) {
+    Reports.ask(replica, peer, isWaiting || lagging.includes(peer) ? askAlways : askIfDifferent, "loss")
+  }
   startTimer(replica, { _tag: "quiet" }, isWaiting ? "restart" : "next delay")
 }
 
-/**
- * Chooses a random peer to compare counts with, if possible a peer that may lack items. Peers that have not replied to
- * the last request are avoided, as they may be out of reach.
- */
-export const choosePeer = (replica: Common): Peer => {
-  const behind = peersOf(replica).filter(({ asked, have }) => asked === undefined && Logs.isAhead(replica.logs, have))
-  return oneOf(replica, behind.length > 0 ? behind : peersOf(replica))
-}
+/** Bounds the messages of an idle node. If only a third of the peers are up, this many almost always include one. */
+const maxFurtherPeers = 8
+
+/** The peers that may lack some of these items: they have not reported them, and the items are not yet stable. */
+const peersLacking = (replica: Common, counts: Logs.Counts): ReadonlyArray<Peer> =>
+  peersOf(replica).filter(({ have }) =>
+    counts.some((count, log) => count > Math.max(have[log] ?? 0, replica.logs.all[log]!.stable))
+  )
 
 /** Starts the timer `period` if it is not running and there are new items. So an idle node has no such timer. */
 export const startPeriod = (replica: Replica): void => {
@@ -74,19 +84,18 @@ export const startPeriod = (replica: Replica): void => {
  * its targets, and the collector watches all nodes. A lagging target may be down, so other nodes get reports too.
  */
 export const onPeriodTimer = (replica: Replica): void => {
-  const { logs, peers, repair } = replica
-  const lags = ({ have }: Peer) =>
-    repair.due.some((count, log) => count > Math.max(have[log] ?? 0, logs.all[log]!.stable))
+  const { peers, repair } = replica
+  const lagging = peersLacking(replica, repair.due)
   const own = ownLog(replica)
   const { relays, targets } = roleOf(replica)
   // If this node has pushed straight to all peers in this period, they already have its counts.
   const hasReported = !relays && targets.length === peers.size && own.pushed > (repair.due[own.position] ?? 0)
   const watched = collectorOf(replica) === undefined ? peersOf(replica) : targets
-  if (!hasReported && watched.some(lags)) {
+  if (!hasReported && watched.some((peer) => lagging.includes(peer))) {
     // One live peer is enough, because a peer that finds a loss spreads the repair (`FollowUp`). Small clusters need
     // more reports, as a random peer is more likely to be the one that is down.
     const reports = Math.ceil(16 / peers.size)
-    someOf(replica, peersOf(replica).filter(lags), reports).forEach((peer) => Reports.send(replica, peer))
+    someOf(replica, lagging, reports).forEach((peer) => Reports.send(replica, peer))
   }
 }
 

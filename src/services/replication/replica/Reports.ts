@@ -68,7 +68,7 @@ export const sendBriefly = (replica: Replica, to: Peer, runs: Runs): void => {
 
 /** Sends a peer a part that requests a reply, and notes the reason until the peer sends anything. */
 export const ask = (replica: Replica, peer: Peer, request: Message.Of<"Ask" | "Accept">, reason: Reason): void => {
-  onAsked(peer, reason)
+  onAsked(peer, reason, request._tag === "Ask" && request.when === "always")
   send(replica, peer, [], [request])
 }
 

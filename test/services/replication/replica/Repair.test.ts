@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer } from "effect"
+import { Effect, Layer, Random } from "effect"
 import * as replicated from "../../../../src/challenges/3-broadcast/replicated.ts"
 import { Broadcast } from "../../../../src/protocol/WorkloadCalls.ts"
 import { Flush, Topology } from "../../../../src/services/replication/index.ts"
@@ -26,6 +26,42 @@ describe("an item whose push was lost", () => {
       for (const id of ["n1", "n2"]) {
         assert.include((yield* cluster.call(id, Broadcast.read, {})).messages, "lost")
       }
+    })
+  )
+})
+
+describe("an idle cluster in which most nodes stay down", () => {
+  const cases = [3, 5, 9].flatMap((nodes) => [1, 7, 14].map((seconds) => ({ nodes, seconds })))
+
+  it.effect.each(cases)("of $nodes nodes spreads an item within 10 s after a cut of $seconds s", ({ nodes, seconds }) =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { nodes })
+      const live = cluster.nodeIds.slice(-Math.max(2, nodes / 3))
+      yield* pass("1 second")
+      yield* Effect.forEach(cluster.nodeIds.slice(0, -live.length), cluster.crash)
+      yield* cluster.isolate(live[0])
+      yield* cluster.call(live[0], Broadcast.broadcast, { message: "lost" })
+      yield* pass(`${seconds} seconds`)
+      yield* Effect.andThen(cluster.heal, pass("10 seconds"))
+      for (const id of live) {
+        assert.deepStrictEqual(yield* cluster.call(id, Broadcast.read, {}), { messages: ["lost"] })
+      }
+    }).pipe(Random.withSeed(seconds))
+  )
+
+  it.effect("asks at most nine peers at a time, however many are silent", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { nodes: 15 })
+      yield* Effect.andThen(pass("1 second"), Effect.forEach(cluster.nodeIds.slice(1), cluster.crash))
+      yield* cluster.call("n0", Broadcast.broadcast, { message: "alone" })
+      yield* pass("10 seconds")
+      const counts = []
+      for (let second = 0; second < 20; second++) {
+        const before = cluster.sent.length
+        yield* pass("1 second")
+        counts.push(cluster.sent.length - before)
+      }
+      assert.oneOf(Math.max(...counts), [8, 9])
     })
   )
 })

@@ -18,6 +18,7 @@ type Seeds = { readonly [subject: string]: ReadonlyArray<string> }
 /** Each of these has found a bug. */
 const found: Seeds = {
   "3d tree": ["10"],
+  "3e hub-jittered": ["405"],
   "4 broadcast-cas": ["5", "22"],
   "5b leader": ["10"],
   "5b sharded": ["55", "80", "20135"],
@@ -25,7 +26,8 @@ const found: Seeds = {
   "6c replicated": ["18"],
   "append raft": ["2"],
   "append-available leaderless": ["41"],
-  "g-set replicated": ["2"]
+  "g-set replicated": ["2"],
+  "pn-counter crdt": ["403"]
 }
 
 /** With the others, these reach every limit. */
