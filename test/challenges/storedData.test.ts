@@ -88,9 +88,23 @@ layer(NodeFileSystem.layer, { excludeTestServices: true })(
       { id: "3b-checkpoint", request: { type: "read" }, reply: { messages: Array.range(1, 1100) } },
       ...[1, 1100].map((key) => ({ id: "lin-kv-checkpoint", request: { type: "read", key }, reply: { value: key } }))
     ]
+    const ofSingleLog = [
+      { ...inBoth.find(({ id }) => id === "5c")!, id: "5a" },
+      {
+        id: "5a-checkpoint",
+        request: { type: "poll", offsets: { k: 1098 } },
+        reply: { msgs: { k: [1099, 1100].map((record) => [record - 1, record]) } }
+      },
+      ...Object.entries({ "5a": 1, "5a-checkpoint": 1000 }).map(([id, offset]) => ({
+        id,
+        request: { type: "list_committed_offsets", keys: ["k"] },
+        reply: { offsets: { k: offset } }
+      }))
+    ]
     it.effect.each([
+      ...ofSingleLog.map((sample) => ({ commit: "382e81cf", sample })),
       ...inBoth.map((sample) => ({ commit: "adcdf1da", sample })),
-      ...["76f6f855", "5944d091"].flatMap((commit) =>
+      ...["76f6f855", "5944d091", "382e81cf"].flatMap((commit) =>
         [...inBoth, ...onlyInVersion2].map((sample) => ({ commit, sample }))
       )
     ])("recovers all that $sample.id of $commit has stored", ({ commit, sample: { id, reply, request } }) =>

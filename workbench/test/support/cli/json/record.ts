@@ -10,14 +10,15 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import * as Fields from "./Fields.ts"
 
-const releases = ["638ccb9", "c7578160", "2b49091a", "e12a08c5", "adcdf1da", "76f6f855", "5944d091"]
+const releases = ["638ccb9", "c7578160", "2b49091a", "e12a08c5", "adcdf1da", "76f6f855", "5944d091", "382e81cf"]
 
 const root = join(import.meta.dirname, "../../../../..")
 
 const fieldsOf = (commit: string): ReadonlySet<string> => {
   const folder = mkdtempSync(join(tmpdir(), "glomers-release-"))
   try {
-    execSync(`git archive ${commit} | tar x -C "${folder}"`, { cwd: root })
+    // Only a build in a clone knows its commit, which is a field too.
+    execSync(`git clone --quiet --no-checkout "${root}" . && git checkout --quiet ${commit}`, { cwd: folder })
     symlinkSync(join(root, "node_modules"), join(folder, "node_modules"))
     execSync("npm run build", { cwd: folder })
     return Fields.of(join(folder, "dist/glomers.mjs"))
