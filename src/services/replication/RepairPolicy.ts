@@ -6,8 +6,8 @@ import { defaultLimits } from "../shared/NodeLimits.ts"
 /** The delays with which a replica finds lost items. Shorter delays repair losses sooner, and cost more messages. */
 export interface RepairPolicy extends Partial<typeof intervals> {
   /**
-   * When an idle node compares its counts with a random peer. Any new item restarts the schedule. The delays are
-   * jittered. If the schedule ends, the schedule of {@link standard} follows.
+   * When an idle node compares its counts with peers. Any new item restarts the schedule. The delays are jittered.
+   * If the schedule ends, the schedule of {@link standard} follows.
    */
   readonly quiet: Schedule.Schedule<unknown>
 
