@@ -47,9 +47,14 @@ const flawsOfSharedCas: ReadonlyArray<Guarantees.Exception> = [
     consequence: "A node refuses additions once too many of them wait for a peer."
   },
   {
+    faults: ["crashStop"],
+    waives: ["durability"],
+    consequence: "If that node wrote last, and no other node reaches the same sum, the stored sum never changes again."
+  },
+  {
     faults: ["staleRead"],
-    waives: ["freshness", "durability", "convergence"],
-    consequence: "A read can lack the last additions, even when nothing has failed."
+    waives: ["freshness", "monotonicReads", "durability", "convergence"],
+    consequence: "A read can lack the last additions, also the node's own, even when nothing has failed."
   }
 ]
 

@@ -48,6 +48,8 @@ export const counterexamples = [
   run("4 shared-cas", 444, "steady", "memory", "partition"),
   run("4 shared-cas", 1005, "steady", "memory", "pause"),
   run("4 shared-cas", 150, "steady", "memory", "restart"),
+  run("pn-counter shared-cas", 606, "bursts", "memory", "crashStop"),
+  run("pn-counter shared-cas", 623, "bursts", "memory", "staleRead"),
   run("5b sharded", 1, "contended", "memory", "multiwayPartition"),
   run("5b simple", 1, "returning", "memory", "restart"),
   run("5b read-replicas", 1, "returning", "memory", "restart"),
