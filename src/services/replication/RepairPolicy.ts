@@ -75,7 +75,7 @@ export const millisOf = (repair: RepairPolicy): Record<keyof typeof intervals, n
  *   sent again to another hub. If it is longer, leaves take longer to leave a dead hub: twice this time.
  * - `quiet`: bounds the time for which a node can lack an item that no message has reported to it, such as the last
  *   item of a burst. Its last delay is the cost of an idle cluster: one message per node, two if the counts differ,
- *   and more while peers that lack items are silent.
+ *   and more while the first node or a peer that lacks items is silent.
  * - `unrest`: 10 d. It costs nothing unless messages are lost.
  * - `maxItems`: times the size of an item, this is the size of a message, which delays others on the same link.
  */

@@ -7,15 +7,12 @@ import type { Peer } from "./Progress.ts"
 import * as Reports from "./Reports.ts"
 import { isAwaited, isSettled } from "./Settling.ts"
 
-/** Sends a report that is due. An idle node asks instead (`toAsk`), but under load a node is never idle. */
+/** Sends a report that is due. An idle node asks instead (`Idle`), but under load a node is never idle. */
 export const onNewItems = (replica: Reports.Replica): void =>
   isDue(replica) ? Reports.send(replica, collectorOf(replica)!) : undefined
 
-/** The collector, if an idle node should ask it: a report is due, or the application waits for the view to settle. */
-export const toAsk = (replica: Reports.Replica): Peer | undefined => {
-  const collector = collectorOf(replica)
-  return isDue(replica) || (isAwaited(replica) && collector?.asked === undefined) ? collector : undefined
-}
+/** Whether an idle node should ask the collector: a report is due, or the application waits for the view to settle. */
+export const isToAsk = (replica: Reports.Replica): boolean => isDue(replica) || isAwaited(replica)
 
 /** The collector, if a report to it is soon due, so that a push should carry that report. */
 export const toInform = (replica: Reports.Replica): Peer | undefined =>

@@ -101,6 +101,12 @@ export const peerAt = ({ peers, settings }: Common, index: number): Peer | undef
  */
 export const collectorOf = (replica: Common): Peer | undefined => peerAt(replica, 0)
 
+/** The peers that may lack some of these items: they have not reported them, and the items are not yet stable. */
+export const peersLacking = (replica: Common, counts: Logs.Counts): ReadonlyArray<Peer> =>
+  peersOf(replica).filter(({ have }) =>
+    counts.some((count, log) => count > Math.max(have[log] ?? 0, replica.logs.all[log]!.stable))
+  )
+
 export type Role = Omit<Topology.Role, "targets"> & { readonly targets: ReadonlyArray<Peer> }
 
 /** The node's current role in the topology, without targets that are not in the cluster. */

@@ -4,7 +4,8 @@
  * would wait until `Repair` finds its loss.
  */
 import { isAhead } from "../VersionVector.ts"
-import { oneOf, peersOf, startTimer } from "./Common.ts"
+import { startTimer } from "./Common.ts"
+import { choosePeer } from "./Idle.ts"
 import * as Logs from "./Logs.ts"
 import { askIfDifferent } from "./Message.ts"
 import type { Peer } from "./Progress.ts"
@@ -37,15 +38,6 @@ export const onTimer = (replica: Replica): void => {
   if (replica.followUp.comparisonsLeft > 0) {
     startTimer(replica, { _tag: "follow-up" }, "next delay")
   }
-}
-
-/**
- * Chooses a random peer to compare counts with, if possible a peer that may lack items. Peers that have not replied to
- * the last request are avoided, as they have the same items or are out of reach.
- */
-const choosePeer = (replica: Replica): Peer => {
-  const behind = peersOf(replica).filter(({ asked, have }) => asked === undefined && Logs.isAhead(replica.logs, have))
-  return oneOf(replica, behind.length > 0 ? behind : peersOf(replica))
 }
 
 /** Schedules at least this many comparisons of counts with random peers. */

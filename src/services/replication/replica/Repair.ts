@@ -2,9 +2,9 @@
  * Repairs losses (anti-entropy). It guarantees that every item of a live node reaches every node once the network
  * heals, whichever messages were lost. Suppose that node A has an item, past its flush, that node B lacks:
  *
- * 1. A report reaches B. While a node gets no new items, its timer `quiet` never stops comparing counts with peers. New
- *    items postpone `quiet`, so under load the counts travel with pushes, and the timer `period` sends them to peers
- *    that lag.
+ * 1. A report reaches B. While a node gets no new items, its timer `quiet` never stops comparing counts with peers
+ *    (`Idle`). New items postpone `quiet`, so under load the counts travel with pushes, and the timer `period` sends
+ *    them to peers that lag.
  * 2. B asks. Once A has reported the item, B's timer `gap` repeats the request for as long as B lacks it.
  * 3. A answers (`onAsk`). It sends the item, or offers it if much may still be in flight (`Offers`). If A has dropped
  *    the item, A's state includes it, and B fetches that state (`Snapshots`).
@@ -12,8 +12,8 @@
  * No step depends on one particular message, and every node that gets the item can take A's place. `HubWatch` and
  * `FollowUp` only make items arrive sooner.
  */
-import * as Collector from "./Collector.ts"
-import { collectorOf, type Common, oneOf, ownLog, peersOf, roleOf, someOf, startTimer } from "./Common.ts"
+import { collectorOf, ownLog, peersLacking, peersOf, roleOf, someOf, startTimer } from "./Common.ts"
+import * as Idle from "./Idle.ts"
 import * as Logs from "./Logs.ts"
 import { askAlways, askIfDifferent, type Of } from "./Message.ts"
 import * as Offers from "./Offers.ts"
@@ -23,7 +23,7 @@ import * as Reports from "./Reports.ts"
 import * as Settling from "./Settling.ts"
 import { needsSnapshot } from "./Truncation.ts"
 
-export interface Replica extends Offers.Replica {
+export interface Replica extends Offers.Replica, Idle.Replica {
   readonly repair: {
     /** The time at which the timer `quiet` was last restarted. */
     quietSince: number
@@ -38,37 +38,18 @@ export const make = (): Replica["repair"] => ({ quietSince: -Infinity, due: [] }
 
 /** Restarts the timer `quiet`, at the start and for new items. The last items before a silence may have been lost. */
 export const postponeQuiet = (replica: Replica): void => {
+  Idle.onNewItems(replica)
   if (replica.now - replica.repair.quietSince >= replica.settings.millis.restartQuietEvery) {
     replica.repair.quietSince = replica.now
     startTimer(replica, { _tag: "quiet" }, "restart")
   }
 }
 
-/**
- * Compares counts with a peer, if possible one that may lack items. Such a peer must reply. If it does not, nodes are
- * down or cut off, and one peer at a time could take long to find those that are back. So the node then asks many.
- * While the application waits for the view to settle, every peer must reply, and the node does not back off.
- */
+/** Compares counts with peers. While the application waits for the view to settle, the node does not back off. */
 export const onQuietTimer = (replica: Replica): void => {
-  const isWaiting = Settling.isAwaited(replica)
-  const lagging = peersLacking(replica, Logs.counts(replica.logs))
-  const responsive = lagging.filter(({ owesReply }) => !owesReply)
-  const first = Collector.toAsk(replica) ?? oneOf(replica, responsive.length > 0 ? responsive : peersOf(replica))
-  const further = responsive.length < lagging.length ? someOf(replica, lagging, maxFurtherPeers) : []
-  for (const peer of new Set([first, ...further])) {
-    Reports.ask(replica, peer, isWaiting || lagging.includes(peer) ? askAlways : askIfDifferent, "loss")
-  }
-  startTimer(replica, { _tag: "quiet" }, isWaiting ? "restart" : "next delay")
+  Idle.compare(replica)
+  startTimer(replica, { _tag: "quiet" }, Settling.isAwaited(replica) ? "restart" : "next delay")
 }
-
-/** Bounds the messages of an idle node. If only a third of the peers are up, this many almost always include one. */
-const maxFurtherPeers = 8
-
-/** The peers that may lack some of these items: they have not reported them, and the items are not yet stable. */
-const peersLacking = (replica: Common, counts: Logs.Counts): ReadonlyArray<Peer> =>
-  peersOf(replica).filter(({ have }) =>
-    counts.some((count, log) => count > Math.max(have[log] ?? 0, replica.logs.all[log]!.stable))
-  )
 
 /** Starts the timer `period` if it is not running and there are new items. So an idle node has no such timer. */
 export const startPeriod = (replica: Replica): void => {

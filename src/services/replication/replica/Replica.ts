@@ -20,6 +20,7 @@ import * as Delivery from "./Delivery.ts"
 import * as FollowUp from "./FollowUp.ts"
 import { isSound } from "./Gossip.ts"
 import * as HubWatch from "./HubWatch.ts"
+import * as Idle from "./Idle.ts"
 import * as Logs from "./Logs.ts"
 import * as Message from "./Message.ts"
 import * as Offers from "./Offers.ts"
@@ -43,6 +44,7 @@ export const make = (settings: Common.Settings, incarnation: Incarnation, seed: 
     ...common,
     reports: Reports.make(common),
     confirmation: Confirmation.make(),
+    idle: Idle.make(),
     repair: Repair.make(),
     followUp: FollowUp.make(),
     offers: Offers.make(common),

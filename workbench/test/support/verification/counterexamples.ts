@@ -59,7 +59,7 @@ export const counterexamples = [
   run("5c leaderless", 5, "returning", "memory", "restart", "overlappingRestarts"),
   run("5c leaderless", 37, "returning", "memory", "restart", "clockSkew"),
   run("5c leaderless", 4, "idle", "synced", "restart", "linkFailure"),
-  run("5c leaderless", 1061, "idle", "synced", "restart", "asymmetricPartition"),
+  run("5c leaderless", 1472, "idle", "synced", "restart", "asymmetricPartition"),
   run("append raft", 19, "idle", "memory", "restart", "clockSkew", "partition"),
   run("append raft", 22, "returning", "memory", "restart", "clockSkew", "partition"),
   run("5c raft", 9, "returning", "memory", "restart"),
