@@ -45,13 +45,15 @@ export interface Setback {
   readonly text: string
 }
 
-/** When the first request that showed a value began and ended, counted in requests and replies. */
-interface Shown {
+/** When a request began and ended, counted in requests and replies, and the seconds at which it began. */
+interface Span {
   readonly began: number
   readonly ended: number
-  /** The seconds at which the latest request began that showed the value. */
-  readonly latest: number
+  readonly seconds: number
 }
+
+/** The requests that have shown a value, in the order of their replies. */
+type Shown = Array.NonEmptyArray<Span>
 
 export const make = (workload: WorkloadName, seconds: () => number): Witness => {
   const requests: Array<Request> = []
@@ -60,21 +62,28 @@ export const make = (workload: WorkloadName, seconds: () => number): Witness => 
   const things = new Map<string, { node: NodeId; read: View["read"]; values: Map<number, Shown> }>()
   let events = 0
 
-  const note = (node: NodeId, { lacks, of, read, shows }: View, now: Shown): void => {
+  const note = (node: NodeId, { lacks, of, read, shows }: View, now: Span): void => {
     const name = `${of} at ${node}`
     const values = things.get(name)?.values ?? new Map<number, Shown>()
     const lacking = [...(lacks === undefined ? [] : values)].filter(
-      ([value, { began, ended }]) =>
-        ended < now.began && lacks!(value, (other) => (values.get(other)?.ended ?? Infinity) < began)
+      ([value, [{ began, ended }]]) =>
+        ended < now.began && lacks!(value, (other) => (values.get(other)?.[0].ended ?? Infinity) < began)
     )
     if (lacking.length > 0) {
-      const [value, { latest }] = lacking.reduce((one, other) => (other[1].latest > one[1].latest ? other : one))
+      // A concurrent request may have shown the value again, but this reply need not include that.
+      const [value, latest] = lacking
+        .map(([one, spans]) => [one, spans.findLast(({ ended }) => ended < now.began)!.seconds] as const)
+        .reduce((one, other) => (other[1] > one[1] ? other : one))
       const text = `${name} has shown ${value}, but shows [${shows.slice(0, 9)}] at ${seconds().toFixed(2)} s`
       setbacks.push({ node, from: latest, to: seconds(), text })
     }
     for (const value of shows) {
       const earlier = values.get(value)
-      values.set(value, { ...(earlier ?? now), latest: now.latest })
+      if (earlier === undefined) {
+        values.set(value, [now])
+      } else {
+        earlier.push(now)
+      }
     }
     if (shows.length > 0 || lacks === undefined) {
       things.delete(name)
@@ -115,7 +124,7 @@ export const make = (workload: WorkloadName, seconds: () => number): Witness => 
             Effect.tapError((error) => Effect.sync(() => (request.outcome = isAnswer(error) ? "answered" : error))),
             Effect.map((reply) => {
               request.outcome = "answered"
-              const now = { began, ended: ++events, latest: request.seconds }
+              const now = { began, ended: ++events, seconds: request.seconds }
               for (const view of viewsOf[workload]?.(rpc.type, payload, reply) ?? []) {
                 note(node, view, now)
                 sightings.push({ node, view, began: request.seconds, ended: request.ended })

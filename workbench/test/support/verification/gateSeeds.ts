@@ -27,6 +27,7 @@ const found: Seeds = {
   "append raft": ["2"],
   "append-available leaderless": ["41"],
   "g-set replicated": ["2"],
+  "pn-counter broadcast-cas": ["708"],
   "pn-counter crdt": ["403"]
 }
 
