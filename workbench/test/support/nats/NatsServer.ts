@@ -58,12 +58,17 @@ export class NatsServer extends Context.Service<
 >()("workbench/test/nats/NatsServer") {}
 
 /** Starts a server, with optional further arguments, and kills it when the scope closes. */
-export const layer = (args: ReadonlyArray<string> = []): Layer.Layer<NatsServer> =>
+export const layer = (args: ReadonlyArray<string> = []): Layer.Layer<NatsServer> => Layer.orDie(layerOrExited(args))
+
+/** The server ended before it accepted connections, for instance because its port was taken. */
+class Exited extends Schema.TaggedError<Exited>()("Exited", { message: Schema.String }) {}
+
+const layerOrExited = (args: ReadonlyArray<string>): Layer.Layer<NatsServer, Exited> =>
   Layer.effect(
     NatsServer,
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
-      const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-nats-" })
+      const folder = yield* Effect.orDie(fileSystem.makeTempDirectoryScoped({ prefix: "glomers-nats-" }))
       let running: Running | undefined
       const kill = Effect.suspend(() => (running === undefined ? Effect.void : ended(running)))
       yield* Effect.addFinalizer(() => kill)
@@ -83,17 +88,18 @@ export const layer = (args: ReadonlyArray<string> = []): Layer.Layer<NatsServer>
         }).pipe(Effect.orDie),
         start: start(folder, port, args).pipe(
           Effect.provideService(FileSystem.FileSystem, fileSystem),
-          Effect.map((started) => void (running = started))
+          Effect.map((started) => void (running = started)),
+          Effect.orDie
         )
       })
     })
-  ).pipe(Layer.provide(NodeServices.layer), Layer.orDie)
+  ).pipe(Layer.provide(NodeServices.layer))
 
 /**
  * A cluster of three servers. `kill` kills the next of them each time, and `start` restarts it. JetStream stores data
  * on all of them only if asked to.
  */
-const layerThree: Layer.Layer<NatsServer> = Layer.effect(
+const layerThree: Layer.Layer<NatsServer, Exited> = Layer.effect(
   NatsServer,
   Effect.gen(function* () {
     const routes = (yield* freePorts(3)).map((port) => `nats://127.0.0.1:${port}`)
@@ -101,7 +107,7 @@ const layerThree: Layer.Layer<NatsServer> = Layer.effect(
       routes,
       (route, index) => {
         const name = ["-n", `s${index}`, "--cluster_name", "three", "--cluster", route, "--routes", routes.join(",")]
-        return Effect.map(Layer.build(layer(name)), Context.get(NatsServer))
+        return Effect.map(Layer.build(layerOrExited(name)), Context.get(NatsServer))
       },
       { concurrency: "unbounded" }
     )
@@ -149,8 +155,13 @@ export const layerConnected = connected(layer())
 /** Like {@link layerConnected}, with a store that is full after 1 MB. */
 export const layerSmall = connected(layer(["-c", `${import.meta.dirname}/small.conf`]))
 
-/** Like {@link layerConnected}, with three servers. */
-export const layerThreeConnected = connected(layerThree)
+/**
+ * Like {@link layerConnected}, with three servers. They must know each other's ports before they start. Another process
+ * can take such a port in the meantime, and the servers then start again on other ports.
+ */
+export const layerThreeConnected = connected(
+  Layer.effectContext(Layer.build(layerThree).pipe(Effect.retry({ times: 3 }), Effect.orDie))
+)
 
 function connected(server: Layer.Layer<NatsServer>) {
   return Layer.provideMerge(layerConnection, Layer.merge(server, Layer.succeed(References.MinimumLogLevel, "Error")))
@@ -168,19 +179,22 @@ const start = Effect.fnUntraced(function* (folder: string, port: number, args: R
     ["-a", "127.0.0.1", "-p", String(port), "-js", "-sd", folder, "--ports_file_dir", folder, ...args],
     { env, stdio: "ignore" }
   )
+  const exited = Effect.callback<never, Exited>((resume) => {
+    child.once("exit", (code) => resume(new Exited({ message: `${child.spawnargs.join(" ")} exited with ${code}` })))
+  })
   // The server writes its port to this file when it accepts connections.
-  const ports = yield* fileSystem
-    .readFileString(`${folder}/nats-server_${child.pid}.ports`)
-    .pipe(
-      Effect.flatMap(decodePorts),
-      Effect.retry(Schedule.spaced("20 millis")),
-      Effect.timeout("20 seconds"),
-      Effect.orDie
-    )
+  const ports = yield* fileSystem.readFileString(`${folder}/nats-server_${child.pid}.ports`).pipe(
+    Effect.flatMap(decodePorts),
+    Effect.retry(Schedule.spaced("20 millis")),
+    Effect.timeout("20 seconds"),
+    Effect.orDie,
+    Effect.raceFirst(exited),
+    Effect.onError(() => ended({ child }))
+  )
   return { child, port: Number(new URL(ports.nats[0]!).port) }
 })
 
-const ended = ({ child }: Running): Effect.Effect<void> =>
+const ended = ({ child }: Pick<Running, "child">): Effect.Effect<void> =>
   Effect.callback((resume) => {
     if (child.exitCode !== null || child.signalCode !== null) {
       resume(Effect.void)
