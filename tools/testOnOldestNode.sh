@@ -20,10 +20,15 @@ test_on_oldest() {
 export oldest
 export -f test_on_oldest
 
+# Four run at once, because many of them spend ten seconds waiting for their final reads.
 # shellcheck disable=SC2016
-dist/glomers.mjs list | sed -n 's/^\([a-z0-9][^ ]*\)  .*/\1/p' | grep -vx '3[de]' |
-  xargs -n 1 -P 2 bash -c 'test_on_oldest "$0"'
+dist/glomers.mjs list | sed -n 's/^\([a-z0-9][^ ]*\)  .*/\1/p' | grep -vxE '3[de]|lin-kv|append' |
+  xargs -n 1 -P 4 bash -c 'test_on_oldest "$0"'
 
-# These challenges run alone: their 25 nodes start at once, and have ten seconds to answer `init`.
+# These challenges run alone: Raft must elect a leader well within the two seconds of the test.
+test_on_oldest append
+test_on_oldest lin-kv
+
+# So do these: their 25 nodes start at once, and have ten seconds to answer `init`.
 test_on_oldest 3d
 test_on_oldest 3e
