@@ -55,7 +55,7 @@ const ofDefault = (entry: Entry): string => {
 const afterCrash = ({ challenge, strategy }: Entry): Row => {
   const { levels = ["memory"], needs, start, survivesCrash } = strategy
   if (!hasData(challenge)) {
-    const ids = challenge.workload === "unique-ids" ? ", and repeats no id" : ""
+    const ids = challenge.workload === "unique-ids" ? ", and almost never repeats an id" : ""
     return [`The node has no data to lose. It answers as soon as it has restarted${ids}.`]
   }
   const ofLevel = (level: keyof typeof ofLevels) => {
@@ -67,9 +67,11 @@ const afterCrash = ({ challenge, strategy }: Entry): Row => {
         : "No acknowledged write is lost."
     }
     if (!startsEmpty) {
-      const holder =
-        holders > 1 ? "A second node has every acknowledged write" : "The node reads its writes back from its disk"
-      return `${holder}, so a restart loses none of them, and hides no data that the node has shown.${further.length > 0 ? price : ""}`
+      const cause =
+        holders > 1
+          ? "A second node has every acknowledged write, so a single restart"
+          : "The node reads its writes back from its disk, so a restart"
+      return `${cause} loses none of them, and hides no data that the node has shown.${further.length > 0 ? price : ""}`
     }
     return challenge.flags.nodeCount === 1
       ? "The node restarts empty, so all acknowledged writes are lost."
@@ -84,12 +86,14 @@ const afterCrash = ({ challenge, strategy }: Entry): Row => {
   ]
 }
 
-const duringPartition = ({ challenge, strategy: { needs, readAge } }: Entry): Row => {
+const duringPartition = ({ challenge, strategy: { needs, readAge, start } }: Entry): Row => {
   const answers = (requests: string, some: Needs) =>
     some.length === 0
       ? `A node answers ${requests} even if it reaches no other server.`
       : `A node answers ${requests} as long as it reaches ${all(some)}.` +
-        (some.includes("the store") ? " A partition between the nodes does not cut them off from the store." : "")
+        (some.includes("the store")
+          ? " A partition separates only the nodes, so each of them still reaches the store."
+          : "")
   if (!hasData(challenge)) {
     return [answers("all requests", needs.write)]
   }
@@ -100,6 +104,7 @@ const duringPartition = ({ challenge, strategy: { needs, readAge } }: Entry): Ro
     ...(all(needs.read) === all(needs.write)
       ? [answers("reads and writes", needs.read)]
       : [answers("reads", needs.read), answers("writes", needs.write)]),
+    ...(start === undefined ? [] : [`A node that has just started still has to reach ${ofStart(start)}.`]),
     readAge.seconds === 0
       ? "A read that succeeds includes every acknowledged write."
       : `A read includes the writes that were acknowledged ${readAge.seconds} s earlier, if ${through(readAge.through)}. ` +
