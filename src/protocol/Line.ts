@@ -23,13 +23,16 @@ export const append = (line: Line, piece: string): Line => {
  * the client gets an error, which {@link excessOf} explains.
  */
 export const decode = (line: Line): Exit.Exit<Message, unknown> => {
-  const excess = typeof line === "string" ? excessOfText(line) : tooLong
+  const excess = typeof line === "string" ? excessOfText(line) : tooLongForClient
   if (typeof line === "string" && excess === undefined) {
     return decodeMessage(line)
   }
   const outline = decodeMessage((typeof line === "string" ? outlineOf(line) : line).text)
   if (Exit.isFailure(outline) || !isClient(outline.value.src)) {
-    return typeof line === "string" && Exit.isSuccess(outline) ? decodeMessage(line) : Exit.fail(excess)
+    if (typeof line !== "string") {
+      return Exit.fail(tooLong)
+    }
+    return Exit.isSuccess(outline) ? decodeMessage(line) : Exit.fail(excess)
   }
   const body = Record.map(outline.value.body, (field) => (Array.isArray(field) ? Symbol(excess) : field))
   return Exit.succeed({ ...outline.value, body: body as Body })
@@ -78,18 +81,21 @@ export const asUnwritable = ({ body: { in_reply_to }, ...envelope }: Message, re
 /** The reason that is given when a line exceeds `Limits.maxLineLength`. */
 export const tooLong: string = `longer than ${Limits.maxLineLength >> 20} Mi characters`
 
+const tooLongForClient = `longer than ${Limits.maxRequestLength >> 20} Mi characters`
+
+/** If a line is too large to parse as a client's request, the description of the limit that a client must keep. */
 const excessOfText = (text: string): string | undefined => {
   // Nearly all lines are too short to exceed any limit, so they need not be measured.
   if (text.length <= 2 * Limits.maxJsonDepth) {
     return undefined
   }
   if (text.length > Limits.maxRequestLength) {
-    return `longer than ${Limits.maxRequestLength >> 20} Mi characters`
+    return tooLongForClient
   }
   const { depth, values } = JsonText.sizeOf(text)
   // The message's envelope and its body add two levels to the depth of the values.
   if (depth > Limits.maxJsonDepth + 2) {
-    return `deeper than ${Limits.maxJsonDepth} levels`
+    return `nested deeper than ${Limits.maxValueDepth} levels`
   }
   return values > Limits.maxRequestValues ? `larger than ${Limits.maxRequestValues} values` : undefined
 }

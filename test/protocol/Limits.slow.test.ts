@@ -48,7 +48,7 @@ describe("a client's request", () => {
       const ask = (count: number) => node.ask(`{"type":"txn","txn":[${`["r",1,null],`.repeat(count).slice(0, -1)}]}`)
       assert.strictEqual((yield* ask(Limits.maxOperations)).type, "txn_ok")
       isError(yield* ask(Limits.maxOperations + 1), 12, "at most 100000 operations")
-      isError(yield* ask(Limits.maxRequestValues / 4), 12, "larger than 1000000 values.*at most 100000 operations")
+      isError(yield* ask(Limits.maxRequestValues / 4), 12, "^the request is larger than 1000000 values$")
     })
   )
 
@@ -58,7 +58,7 @@ describe("a client's request", () => {
       // The type and the list are two further values.
       const ask = (values: number) => node.ask(broadcast(`[${"1,".repeat(values - envelope.values - 3)}1]`))
       assert.strictEqual((yield* ask(Limits.maxRequestValues)).type, "broadcast_ok")
-      isError(yield* ask(Limits.maxRequestValues + 1), 12, "larger than 1000000 values")
+      isError(yield* ask(Limits.maxRequestValues + 1), 12, "^the request is larger than 1000000 values$")
     })
   )
 
@@ -68,7 +68,7 @@ describe("a client's request", () => {
       const ask = (length: number) =>
         node.ask(broadcast(`"${"x".repeat(length - envelope.characters - broadcast('""').length)}"`))
       assert.strictEqual((yield* ask(Limits.maxRequestLength)).type, "broadcast_ok")
-      isError(yield* ask(Limits.maxRequestLength + 1), 12, "longer than 32 Mi characters")
+      isError(yield* ask(Limits.maxRequestLength + 1), 12, "^the request is longer than 32 Mi characters$")
     })
   )
 
@@ -77,8 +77,8 @@ describe("a client's request", () => {
       const node = yield* TestNode.start(acknowledging)
       const ask = (levels: number) => node.ask(broadcast(`[9007199254740993,${nested(levels - 1)}]`))
       isError(yield* ask(Limits.maxJsonDepth), 12, "at most 1000 levels$")
-      isError(yield* ask(Limits.maxJsonDepth + 1), 12, "deeper than 2000 levels")
-      isError(yield* ask(100_000), 12, "deeper than 2000 levels")
+      isError(yield* ask(Limits.maxJsonDepth + 1), 12, "^the request is nested deeper than 1000 levels$")
+      isError(yield* ask(100_000), 12, "^the request is nested deeper than 1000 levels$")
     })
   )
 })

@@ -114,7 +114,7 @@ describe("a node and hostile input", () => {
         [1, 12],
         [2, "echo_ok"]
       ])
-      assert.include(bodies[1]!["text"], "longer than 64 Mi characters")
+      assert.strictEqual(bodies[1]!["text"], "the request is longer than 32 Mi characters")
     })
   )
 

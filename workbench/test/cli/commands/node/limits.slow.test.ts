@@ -15,10 +15,10 @@ const write = (value: string) => `["w",1,${value}]`
 /** The operations of a transaction past a limit, and the code and text of its error. */
 const excesses: { readonly [name: string]: readonly [() => string, number, string] } = {
   "a reply of a gigabyte": [() => times(1_000, `["r",1,null]`), 12, "the reply would be longer than"],
-  "15 million levels": [() => write("[".repeat(15e6) + "]".repeat(15e6)), 12, "deeper than 2000 levels"],
-  "a million operations": [() => times(1e6, write("1")), 12, "at most 100000 operations"],
+  "15 million levels": [() => write("[".repeat(15e6) + "]".repeat(15e6)), 12, "deeper than 1000 levels"],
+  "a million operations": [() => times(1e6, write("1")), 12, "larger than 1000000 values"],
   "ten million objects": [() => write(`[${times(1e7, "{}")}]`), 12, "larger than 1000000 values"],
-  "300 million characters": [() => write(`"${"x".repeat(3e8)}"`), 12, "longer than 64 Mi characters"]
+  "300 million characters": [() => write(`"${"x".repeat(3e8)}"`), 12, "longer than 32 Mi characters"]
 }
 
 layer(Bundle.layer, { excludeTestServices: true })("a node with a heap of 256 MB", (it) => {
