@@ -1,6 +1,6 @@
 /**
  * What a strategy guarantees under faults. Each `challenge.ts` declares this beside the strategy's layer, mostly with
- * one of the sets below. The tables of `docs/durability.md`, the command's remarks on `--durability` and the swarm test
+ * one of the sets below. The tables of `docs/guarantees.md`, the command's remarks on `--durability` and the swarm test
  * read these declarations.
  */
 import type { DurabilityLevel } from "../services/storage/Durability.ts"
@@ -166,7 +166,7 @@ export const reusesPositions: Exception = {
 export const leaderless = (...before: ReadonlyArray<string>): Guarantees =>
   except(
     { ...replicated, ...eventual(10, "every node"), start: { needs: ["a majority"], before, unlessJournal: true } },
-    { faults: ["crashStop"], waives: ["durability"], consequence: "No write is lost, but reads return no new data." },
+    { faults: ["crashStop"], waives: ["durability"], consequence: "Later writes are kept, but no read shows them." },
     {
       faults: ["linkFailure", "asymmetricPartition"],
       onlyWith: "restart",

@@ -24,8 +24,10 @@ import * as Markdown from "../support/docs/Markdown.ts"
 const timeout = Duration.toMillis(WaitTimeout.defaultValue())
 
 describe("the figures are those of the code", () => {
-  it("in the table of limits", () => {
+  it("in the tables of limits", () => {
+    assert.strictEqual(Primary.sizes.callsOfRequest, Cas.sizes.callsOfRequest)
     assertFigures("docs/limits.md", [
+      // Requests and data
       [Limits.maxRequestLength],
       [Limits.maxRequestValues],
       [Limits.maxValueDepth],
@@ -40,13 +42,7 @@ describe("the figures are those of the code", () => {
       [2 ** 31, 600],
       // The delays of the schedule in `Ticks.ts` add up to two seconds.
       [Ticks.perMilli, 2_000],
-      [Poll.sizes.pollRecordsPerLog, Poll.sizes.pollRecords, node.messageCharacters]
-    ])
-  })
-
-  it("in the tables of queues", () => {
-    assert.strictEqual(Primary.sizes.callsOfRequest, Cas.sizes.callsOfRequest)
-    assertFigures("docs/queues.md", [
+      [Poll.sizes.pollRecordsPerLog, Poll.sizes.pollRecords, node.messageCharacters],
       // Input and output
       [Limits.maxJsonDepth],
       [node.startingRequests, node.waitingCharacters, timeout, timeout / 4],
@@ -71,14 +67,14 @@ describe("the figures are those of the code", () => {
     ])
   })
 
-  it("in the text beside the tables of queues", () => {
+  it("in the text beside the tables of journals, replication and Raft", () => {
     const retry = Duration.toMillis(Timing.standard.retry)
     const checkpoints = [node.journalRecords, node.journalCharacters, node.messageCharacters]
     const repetitions = [retry, maxCheapCharacters, 4 * retry]
     const snapshots = [node.raftSnapshotEntries, node.journalCharacters]
     const transfers = [node.raftWindowCharacters, node.raftItems * node.raftMessagesAhead]
     assert.deepStrictEqual(
-      figuresIn(read("docs/queues.md").replaceAll(/^\|.*/gm, "")),
+      figuresIn(read("docs/limits.md").split("## Journals")[1]!.replaceAll(/^\|.*/gm, "")),
       [checkpoints, repetitions, snapshots, transfers].flat()
     )
   })
