@@ -34,9 +34,9 @@ describe.each(Object.entries(official))("Maelstrom's results of challenge %s", (
   })
 })
 
-describe("the page of figures", () => {
+describe("the page of results", () => {
   it("gives the number of Maelstrom's recorded runs", () => {
     const { length } = globSync("workbench/test/recorded/*/expected.json", { cwd: root })
-    assert.include(read("docs/figures.md"), `${length} recorded runs of Maelstrom`)
+    assert.include(read("docs/maelstrom.md"), `${length} recorded runs of Maelstrom`)
   })
 })
