@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs"
 import { join, relative } from "node:path"
 import { build, defineConfig, type Plugin } from "rolldown"
 import { digestOf } from "./tools/build/digest.ts"
+import { onlyUsedExports } from "./tools/build/onlyUsedExports.ts"
 import { reportPage } from "./tools/build/report.ts"
 
 /** The commit that is built; undefined outside a clone, or without git. */
@@ -70,6 +71,7 @@ const node: Plugin = {
     const { output } = await build({
       input: join(import.meta.dirname, "workbench/cli/commands/node/startNode.ts"),
       platform: "node",
+      plugins: [onlyUsedExports],
       write: false,
       transform: target,
       output: { format: "esm", minify: true, codeSplitting: false }
@@ -83,7 +85,7 @@ const node: Plugin = {
 export default defineConfig({
   input: { glomers: "workbench/cli/main.ts" },
   platform: "node",
-  plugins: [node, reportPage, templates, native],
+  plugins: [onlyUsedExports, node, reportPage, templates, native],
   transform: { ...target, define },
   output: {
     dir: "dist",

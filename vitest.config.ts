@@ -50,7 +50,7 @@ const byPrecedence = [
  */
 const fibers = {
   name: "fibers",
-  include: [inFolders("test/services")],
+  include: [inFolders("test/{services,deprecated}")],
   exclude: [inFolders("test/services/storage"), withSuffix("fifo"), withSuffix("slow")],
   setupFiles: ["workbench/exports/fibers.ts"],
   repeats: Number(process.env["SEEDS"] ?? 3),
@@ -73,7 +73,8 @@ const projects = hasWorkbench
 export default defineConfig({
   resolve: {
     alias: [
-      { find: /^glomers$/, replacement: `${import.meta.dirname}/workbench/exports/index.ts` },
+      { find: /^glomers$/, replacement: `${import.meta.dirname}/src/index.ts` },
+      { find: /^glomers\/(protocol|raft|replication)$/, replacement: `${import.meta.dirname}/src/$1.ts` },
       { find: /^glomers\/(.*)$/, replacement: `${import.meta.dirname}/workbench/exports/$1.ts` }
     ]
   },

@@ -23,13 +23,14 @@ cp -R src workbench examples tsconfig.json "$folder"
 cd "$folder"
 npm install --prefix . --no-audit --no-fund --loglevel error
 cat > vitest.config.mjs <<'END'
-const entries = `${import.meta.dirname}/workbench/exports`
+const root = import.meta.dirname
 
 export default {
   resolve: {
     alias: [
-      { find: /^glomers$/, replacement: `${entries}/index.ts` },
-      { find: /^glomers\/(.*)$/, replacement: `${entries}/$1.ts` }
+      { find: /^glomers$/, replacement: `${root}/src/index.ts` },
+      { find: /^glomers\/(protocol|raft|replication)$/, replacement: `${root}/src/$1.ts` },
+      { find: /^glomers\/(.*)$/, replacement: `${root}/workbench/exports/$1.ts` }
     ]
   },
   test: { isolate: false, maxWorkers: 1, testTimeout: 600_000, include: ["**/*.{test,oldest}.ts"] }

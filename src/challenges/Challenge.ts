@@ -1,5 +1,5 @@
 /** A challenge: how it is run and measured, and the strategies that solve it. */
-import type { NodeLayer } from "../services/index.ts"
+import type { NodeProgram } from "../index.ts"
 import type { Official } from "./Official.ts"
 import type { Guarantees } from "./Guarantees.ts"
 
@@ -17,7 +17,7 @@ export type ConsistencyModel =
 export interface Strategy extends Guarantees {
   /** One line that describes the design, for `glomers doc` and the workshop. */
   readonly summary: string
-  readonly layer: NodeLayer
+  readonly layer: NodeProgram.NodeLayer
   /** The consistency models that the strategy guarantees, if they are stronger than the challenge's. */
   readonly consistencyModels?: ReadonlyArray<ConsistencyModel>
   /** Whether the strategy keeps the flaws of another author's design. If it is invalid, `compare` still succeeds. */

@@ -3,7 +3,7 @@
  * one of the sets below. The tables of `docs/guarantees.md`, the command's remarks on `--durability` and the swarm test
  * read these declarations.
  */
-import type { DurabilityLevel } from "../services/storage/Durability.ts"
+import type { DurabilityLevel } from "../internal.ts"
 import type { WorkloadName } from "./Official.ts"
 
 /** A strategy passes all {@link checks} under all {@link faults}, alone or combined, unless it lists an exception. */

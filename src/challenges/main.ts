@@ -4,7 +4,7 @@
  *
  * Node 22.18 and later run this file as it is. `glomers node` starts the same nodes from a build, also on Node 20.
  */
-import * as NodeProcess from "../services/node/NodeProcess.ts"
+import { NodeRuntime } from "../index.ts"
 import { findStrategy, offered } from "./Challenge.ts"
 import { find, ids } from "./registry.ts"
 
@@ -17,5 +17,5 @@ if (strategy === undefined) {
   console.error(`usage: main.ts <challenge> [<strategy>], where the ${missing} is one of: ${known.join(", ")}`)
   process.exitCode = 2
 } else {
-  NodeProcess.runMain(strategy.layer)
+  NodeRuntime.runMain(strategy.layer)
 }

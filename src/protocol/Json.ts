@@ -55,10 +55,10 @@ const inexactNumber = "Expected numbers within the range of a double, and before
 const itemsOf = (value: object): ReadonlyArray<unknown> =>
   Array.isArray(value) ? value : isPlain(value) ? Object.values(value) : [undefined]
 
-/** A JSON value that a client asks a node to store or return. It can be sent to a peer, store or disk unchanged. */
+/** The schema of any JSON that a client asks a node to store. Such a value can be sent to a peer, store or disk. */
 export const Value = nested(maxValueDepth)
 
-/** JSON from a node or a service, which may wrap a {@link Value} in more levels. Never use it for a client's value. */
+/** The schema of any JSON from a node or a store, which may wrap a client's {@link Value} in more levels. */
 export const Json = nested(maxJsonDepth)
 
 /** A list of JSON values, for very long replies. Unlike `Schema.Array(Json)`, decoding does not copy the list. */
@@ -77,7 +77,7 @@ export type Key = string | number
 
 /**
  * The key of a value. Two values have the same key exactly if they are the same JSON, whatever the order of their
- * fields. Do not use the values themselves as keys: `Equal` would mistake a {@link RawNumber} for an ordinary object.
+ * fields. Do not use the values themselves as keys: `Equal` would mistake a very long integer for an object.
  */
 export const keyOf = (value: Schema.Json): Key =>
   // Adding 0 turns -0 into 0, as JSON does.

@@ -2,7 +2,7 @@
 import { Cause, Clock, Duration, Effect, Schedule } from "effect"
 import { Timeout } from "../protocol/RpcError.ts"
 
-/** Reads the monotonic clock in milliseconds. */
+/** Reads the monotonic clock in milliseconds. Only the difference between two readings on one node has a meaning. */
 export const nowMillis: Effect.Effect<number> = Clock.clockWith((clock) => Effect.succeed(nowMillisUnsafe(clock)))
 
 export const nowMillisUnsafe = (clock: Clock.Clock): number => Number(clock.monotonicTimeNanosUnsafe()) / 1e6

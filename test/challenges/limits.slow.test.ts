@@ -13,7 +13,7 @@ import { pass, withTime } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 import { key, strategies } from "../support/challenges/5-log/owners.ts"
 import { Json } from "../../src/protocol/Json.ts"
-import { LinKv, Node } from "../../src/services/index.ts"
+import { LinKv, Node } from "../../src/index.ts"
 import { defaultLimits } from "../../src/services/shared/NodeLimits.ts"
 
 describe("while the store is silent", () => {

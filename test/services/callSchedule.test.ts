@@ -5,7 +5,7 @@ import { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Rpc from "../../src/protocol/Rpc.ts"
 import { type CallOptions, Node } from "../../src/services/Node.ts"
 import * as Policy from "../../src/services/Policy.ts"
-import * as Deprecated from "../../src/services/deprecated/InheritedRetries.ts"
+import * as Deprecated from "../../src/deprecated/InheritedRetries.ts"
 import { settle } from "../support/services/settle.ts"
 import * as TestNode from "../support/services/TestNode.ts"
 

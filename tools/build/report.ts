@@ -6,6 +6,7 @@ import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { build, type Plugin } from "rolldown"
 import * as Frame from "../../workbench/pages/files/Frame.ts"
+import { onlyUsedExports } from "./onlyUsedExports.ts"
 
 const root = join(import.meta.dirname, "../..")
 const source = (path: string) => readFileSync(join(root, path), "utf8")
@@ -15,6 +16,7 @@ const page = async (folder: string, header: string, styles: ReadonlyArray<string
   const { output } = await build({
     input: join(root, folder, "main.tsx"),
     platform: "browser",
+    plugins: [onlyUsedExports],
     write: false,
     tsconfig: join(root, "workbench/pages/tsconfig.json"),
     output: { format: "esm", minify: true }

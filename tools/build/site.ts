@@ -17,6 +17,7 @@ import manifest from "../../package.json" with { type: "json" }
 import { official } from "../../src/challenges/Official.ts"
 import { challenges } from "../../src/challenges/registry.ts"
 import * as NodeRun from "../../workbench/pages/apps/workshop/NodeRun.ts"
+import { onlyUsedExports } from "./onlyUsedExports.ts"
 import { reportHtml } from "./report.ts"
 import { planOf } from "../../workbench/plan/ScenarioPlan.ts"
 import { entryOf, fromCommand, type Scenario, toLink } from "../../workbench/plan/Scenario.ts"
@@ -63,6 +64,7 @@ const bundle = async (input: string, format: "esm" | "iife"): Promise<string> =>
   const { output } = await build({
     input: join(root, "workbench", input),
     platform: "browser",
+    plugins: [onlyUsedExports],
     write: false,
     tsconfig: join(root, "workbench/pages/tsconfig.json"),
     // Effect's `ConfigProvider` reads `import.meta.env`, which only a module has.

@@ -5,7 +5,8 @@
  * not send a reply again: a client whose reply was lost has to repeat its request.
  */
 import { Effect, type Layer } from "effect"
-import { Echo, type RpcServer } from "../../protocol/index.ts"
+import type { RpcServer } from "../../index.ts"
+import { Echo } from "../../protocol.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer> = Echo.toLayer({
   echo: ({ echo }) => Effect.succeed({ echo })

@@ -9,8 +9,9 @@
  * draws the same 14 random bits both times.
  */
 import { Effect, type Layer } from "effect"
-import { type RpcServer, UniqueIds } from "../../protocol/index.ts"
-import { idGenerator, type Node } from "../../services/index.ts"
+import type { Node, RpcServer } from "../../index.ts"
+import { UniqueIds } from "../../protocol.ts"
+import { idGenerator } from "../../internal.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer | Node> = UniqueIds.toLayer(
   Effect.gen(function* () {

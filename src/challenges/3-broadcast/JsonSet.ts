@@ -3,7 +3,7 @@
  * double is parsed into an object, which `Equal` cannot tell from a client's object with the same field.
  */
 import { HashMap, type Schema } from "effect"
-import { type Key, keyOf } from "../../protocol/index.ts"
+import { type Key, keyOf } from "../../protocol.ts"
 
 export type JsonSet = HashMap.HashMap<Key, Schema.Json>
 

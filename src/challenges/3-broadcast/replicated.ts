@@ -11,9 +11,9 @@
  * if its node crashes before it has sent it. A restarted node gets all other values back from its peers.
  */
 import { Effect, Layer } from "effect"
-import { Broadcast, type RpcServer } from "../../protocol/index.ts"
-import type { Node, Storage, StorageError, Timers } from "../../services/index.ts"
-import { Flush, Replicated, Topology } from "../../services/replication/index.ts"
+import type { Node, RpcServer, Storage, StorageError, Timers } from "../../index.ts"
+import { Broadcast } from "../../protocol.ts"
+import { Flush, Replicated, Topology } from "../../replication.ts"
 import * as GrowOnlySet from "../shared/GrowOnlySet.ts"
 
 /** The broadcast node without a topology and a flush policy, which each strategy provides. */

@@ -1,6 +1,6 @@
 /** Exact arithmetic for counters: validates additions, and never rounds a total. */
 import { Array, Result } from "effect"
-import { Abort, MalformedRequest, type RpcError } from "../../protocol/index.ts"
+import { RpcError } from "../../index.ts"
 
 /** A grow-only counter rejects negative deltas. A PN-counter (positive–negative) accepts them. */
 export type Kind = "grow-only" | "positive-negative"
@@ -11,7 +11,7 @@ export type Total = Result.Result<number, RpcError>
 /** Returns the delta. Fails with `MalformedRequest` if this kind of counter does not allow it. */
 export const validate = (kind: Kind, delta: number): Total =>
   kind === "grow-only" && delta < 0
-    ? Result.fail(new MalformedRequest({ text: `delta: a grow-only counter cannot take ${delta}` }))
+    ? Result.fail(new RpcError.MalformedRequest({ text: `delta: a grow-only counter cannot take ${delta}` }))
     : Result.succeed(delta)
 
 /** Adds a delta to a total. Fails if {@link validate} rejects the delta, or if the sum is not {@link exact}. */
@@ -43,4 +43,4 @@ export const sum = (totals: ReadonlyArray<number>): Total =>
 export const exact = (sum: bigint): Total =>
   Number.isSafeInteger(Number(sum))
     ? Result.succeed(Number(sum))
-    : Result.fail(new Abort({ text: `${sum} is too large for an exact JSON number` }))
+    : Result.fail(new RpcError.Abort({ text: `${sum} is too large for an exact JSON number` }))

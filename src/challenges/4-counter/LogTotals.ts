@@ -6,12 +6,11 @@
  * incarnation that has added something keeps an entry: some tens of bytes for each restart.
  */
 import { HashMap, Option, Schema } from "effect"
-import { NodeId } from "../../protocol/index.ts"
-import { Incarnation } from "../../services/index.ts"
-import { Count, type Origin, type Replicated } from "../../services/replication/index.ts"
+import { Incarnation, NodeId } from "../../index.ts"
+import { type Replicated, type Replication, VersionVector } from "../../replication.ts"
 
 /** A log's node, incarnation, item count and total. The total is text, as it may be too large for a JSON number. */
-const Element = Schema.Tuple([NodeId, Incarnation.Incarnation, Count, Schema.BigIntFromString])
+const Element = Schema.Tuple([NodeId, Incarnation.Incarnation, VersionVector.Count, Schema.BigIntFromString])
 type Element = typeof Element.Type
 
 export type LogTotals = HashMap.HashMap<string, Element>
@@ -35,14 +34,14 @@ export const fold = (
 export const ofDeltas: Replicated.Mergeable<LogTotals, number, Element> = fold((total, delta) => total + delta)
 
 /** The total of a log, or 0 if the log is unknown. */
-export const totalOf = (totals: LogTotals, log: Origin): bigint => get(totals, log)[3]
+export const totalOf = (totals: LogTotals, log: Replication.Origin): bigint => get(totals, log)[3]
 
 /** The sum of all totals. */
 export const sum = (totals: LogTotals): bigint => HashMap.reduce(totals, 0n, (sum, [, , , total]) => sum + total)
 
-const nameOf = ({ incarnation, node }: Origin): string => `${node} ${incarnation}`
+const nameOf = ({ incarnation, node }: Replication.Origin): string => `${node} ${incarnation}`
 
-const get = (totals: LogTotals, log: Origin): Element =>
+const get = (totals: LogTotals, log: Replication.Origin): Element =>
   Option.getOrElse(HashMap.get(totals, nameOf(log)), (): Element => [log.node, log.incarnation, 0, 0n])
 
 const keepNewer = (totals: LogTotals, element: Element): LogTotals => {

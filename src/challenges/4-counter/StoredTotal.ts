@@ -1,7 +1,6 @@
 /** A total that is stored under a key which only one node writes, and that stays correct across the node's restarts. */
 import { Clock, Effect, Schema } from "effect"
-import type { RpcError } from "../../protocol/index.ts"
-import { type Collection, Incarnation, Policy } from "../../services/index.ts"
+import { type Collection, Incarnation, Policy, type RpcError } from "../../index.ts"
 
 /**
  * A stored total. Only one node writes its key, by compare-and-set from its last value, and the version counts these

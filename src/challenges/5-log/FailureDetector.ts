@@ -13,7 +13,7 @@
  * ```
  */
 import { Data, HashMap, Option } from "effect"
-import type { RpcError } from "../../protocol/index.ts"
+import type { RpcError } from "../../index.ts"
 
 export interface State {
   /**

@@ -11,8 +11,7 @@
  * After Schneider, "Implementing Fault-Tolerant Services Using the State Machine Approach" (1990).
  */
 import { Array, Chunk, Data, Option } from "effect"
-import type { Offsets } from "../../protocol/index.ts"
-import { invariant } from "../../services/index.ts"
+import { invariant, type Offsets } from "../../internal.ts"
 import * as Segment from "./Segment.ts"
 
 export interface LogReplica {

@@ -1,7 +1,7 @@
 /** Assigns each log to the node that owns it. */
 import { Context, Effect, Layer } from "effect"
-import type { NodeId } from "../../protocol/index.ts"
-import { fnv1a, murmurMix, Node } from "../../services/index.ts"
+import { Node, type NodeId } from "../../index.ts"
+import { fnv1a, murmurMix } from "../../internal.ts"
 
 /** Returns the owner of a log. All nodes compute the same owner, without messages. */
 export type OwnerOf = (key: string) => NodeId

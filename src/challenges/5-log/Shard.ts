@@ -6,8 +6,9 @@
  * it has seen, and an owner with a shorter replica catches up before it answers. After a start, that length is unknown.
  */
 import { Effect, Ref, Schema, type Scope } from "effect"
-import { Kafka, type NodeId, Offset, Offsets, Rpc, type RpcError } from "../../protocol/index.ts"
-import { type LinKv, Node, NodeLimits, Policy, type Timers } from "../../services/index.ts"
+import { type LinKv, Node, type NodeId, Policy, Rpc, type RpcError, type Timers } from "../../index.ts"
+import { Kafka } from "../../protocol.ts"
+import { NodeLimits, Offset, Offsets } from "../../internal.ts"
 import type * as Poll from "../shared/Poll.ts"
 import * as Topics from "../shared/Topics.ts"
 import * as FallBack from "./FallBack.ts"

@@ -20,9 +20,10 @@
  *   again at 0.
  */
 import { Effect, Layer, Option, Result } from "effect"
-import { Kafka, type RpcServer } from "../../protocol/index.ts"
-import { Node, NodeLimits, type Storage, type StorageError, type Timers } from "../../services/index.ts"
-import { Flush, type Replicated, Topology } from "../../services/replication/index.ts"
+import { Node, type RpcServer, type Storage, type StorageError, type Timers } from "../../index.ts"
+import { Kafka } from "../../protocol.ts"
+import { Flush, type Replicated, Topology } from "../../replication.ts"
+import { NodeLimits } from "../../internal.ts"
 import * as LamportFold from "../shared/LamportFold.ts"
 import * as LamportOrder from "../shared/LamportOrder.ts"
 import * as Topics from "../shared/Topics.ts"

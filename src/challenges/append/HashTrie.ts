@@ -7,8 +7,9 @@
  * the key's given form too.
  */
 import { Array, Effect, Schema } from "effect"
-import { canonicalText, keyOf, parseJson, type RpcError } from "../../protocol/index.ts"
-import { fnv1a } from "../../services/index.ts"
+import type { RpcError } from "../../index.ts"
+import { keyOf } from "../../protocol.ts"
+import { canonicalText, fnv1a, parseJson } from "../../internal.ts"
 import { Entry } from "./Lists.ts"
 
 /** The name under which a trie's root node is stored, or null for the empty trie. */

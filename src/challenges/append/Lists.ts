@@ -1,17 +1,8 @@
 /** The lists that transactions read and append to, as an immutable value. */
 import { Array, Chunk, HashMap, Option, Result, Schema } from "effect"
-import {
-  type CompletedListOperation,
-  isLongerThan,
-  Json,
-  type Key,
-  keyOf,
-  type ListOperation,
-  MalformedRequest,
-  maxContentLength,
-  maxReadElements
-} from "../../protocol/index.ts"
-import { MessageBudget } from "../../services/index.ts"
+import { checkReplyLength, RpcError } from "../../index.ts"
+import { Json, type Key, keyOf } from "../../protocol.ts"
+import { type CompletedListOperation, type ListOperation, maxReadElements, MessageBudget } from "../../internal.ts"
 
 /** The lists by key. Keys are JSON, and are compared by content. */
 export type Lists = HashMap.HashMap<Key, { readonly key: Schema.Json; readonly list: Chunk.Chunk<Schema.Json> }>
@@ -19,7 +10,7 @@ export type Lists = HashMap.HashMap<Key, { readonly key: Schema.Json; readonly l
 export type Transaction = ReadonlyArray<ListOperation>
 
 /** A transaction with the lists that it has read, or an error if that reply would be too long to send. */
-export type Completion = Result.Result<ReadonlyArray<CompletedListOperation>, MalformedRequest>
+export type Completion = Result.Result<ReadonlyArray<CompletedListOperation>, RpcError.MalformedRequest>
 
 export const empty: Lists = HashMap.empty()
 
@@ -53,16 +44,16 @@ export const complete = (
 ): Completion => {
   // A short transaction can read a list thousands of times, so the elements are counted before any list is copied.
   if (seen.reduce((sum, { length }) => sum + length, 0) > maxElements) {
-    return Result.fail(new MalformedRequest({ text: `the reads would return more than ${maxElements} elements` }))
+    return Result.fail(
+      new RpcError.MalformedRequest({ text: `the reads would return more than ${maxElements} elements` })
+    )
   }
   const completed = Array.zipWith(txn, seen, (operation, list): CompletedListOperation => {
     const [f, key] = operation
     return f === "r" ? [f, key, Chunk.isEmpty(list) ? null : Chunk.toReadonlyArray(list)] : operation
   })
-  return isLongerThan(completed, maxContentLength) ? Result.fail(tooLong) : Result.succeed(completed)
+  return checkReplyLength(completed)
 }
-
-const tooLong = new MalformedRequest({ text: `the reply would be longer than ${maxContentLength} characters` })
 
 /** A key, and its list or a part of its list. */
 export const Entry = Schema.Tuple([Json, Schema.Array(Json)])

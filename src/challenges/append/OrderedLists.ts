@@ -3,7 +3,9 @@
  * transaction at a position owns the `maxAppends` offsets from `position × maxAppends` on.
  */
 import { Chunk, Schema } from "effect"
-import { canonicalText, isList, Json, maxAppends, type NodeId, Offset, parseJson } from "../../protocol/index.ts"
+import type { NodeId } from "../../index.ts"
+import { Json } from "../../protocol.ts"
+import { canonicalText, isList, maxAppends, Offset, parseJson } from "../../internal.ts"
 import type * as LamportFold from "../shared/LamportFold.ts"
 import * as LamportOrder from "../shared/LamportOrder.ts"
 import * as Topics from "../shared/Topics.ts"

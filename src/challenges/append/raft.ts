@@ -11,16 +11,10 @@
  * Not guaranteed: a reply without a majority. A node survives a crash only with `Durability` `synced`.
  */
 import { Effect, type Layer, Schema } from "effect"
-import { ListAppend, ListOperation, maxContentLength, type RpcServer } from "../../protocol/index.ts"
-import {
-  MessageBudget,
-  type Node,
-  NodeLimits,
-  type Storage,
-  type StorageError,
-  type Timers
-} from "../../services/index.ts"
-import * as Raft from "../../services/raft/Raft.ts"
+import type { Node, RpcServer, Storage, StorageError, Timers } from "../../index.ts"
+import { ListAppend } from "../../protocol.ts"
+import { Raft } from "../../raft.ts"
+import { ListOperation, maxContentLength, MessageBudget, NodeLimits } from "../../internal.ts"
 import * as AbortRate from "../shared/AbortRate.ts"
 import * as Lists from "./Lists.ts"
 

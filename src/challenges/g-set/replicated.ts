@@ -10,9 +10,9 @@
  * acknowledged from memory and not sent yet.
  */
 import { Effect, Layer } from "effect"
-import { GrowOnlySet, type RpcServer } from "../../protocol/index.ts"
-import type { Node, Storage, StorageError, Timers } from "../../services/index.ts"
-import { Flush, Replicated, Topology } from "../../services/replication/index.ts"
+import type { Node, RpcServer, Storage, StorageError, Timers } from "../../index.ts"
+import { GrowOnlySet } from "../../protocol.ts"
+import { Flush, Replicated, Topology } from "../../replication.ts"
 import { fold, ifNew, toArray } from "../shared/GrowOnlySet.ts"
 
 const handlers: Layer.Layer<never, StorageError, RpcServer | Replicated.Gossip> = GrowOnlySet.toLayer(

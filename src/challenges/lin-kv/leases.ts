@@ -9,8 +9,7 @@
  * Not guaranteed: linearizable reads if one clock runs 10 % faster than another. The limits of `raft.ts` apply too.
  */
 import type { Layer } from "effect"
-import type { RpcServer } from "../../protocol/index.ts"
-import type { Node, Storage, StorageError, Timers } from "../../services/index.ts"
+import type { Node, RpcServer, Storage, StorageError, Timers } from "../../index.ts"
 import * as raft from "./raft.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = raft.layer({

@@ -11,8 +11,9 @@
  * Without `lin-kv` there is no reply. This strategy is the control to measure others against.
  */
 import { Effect, type Layer, Option, type Schema } from "effect"
-import { Abort, ClientKeyValue, Json, keyOf, PreconditionFailed, type RpcServer } from "../../protocol/index.ts"
-import { LinKv } from "../../services/index.ts"
+import { LinKv, RpcError, type RpcServer } from "../../index.ts"
+import { Json, keyOf } from "../../protocol.ts"
+import { ClientKeyValue } from "../../internal.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer | LinKv> = ClientKeyValue.toLayer(
   Effect.gen(function* () {
@@ -25,10 +26,10 @@ export const layer: Layer.Layer<never, never, RpcServer | LinKv> = ClientKeyValu
       store
         .updateEffect(key, (current) =>
           Option.exists(current, (value) => keyOf(value) !== keyOf(from))
-            ? Effect.fail(new Abort({ text: "the current value is not the expected one" }))
+            ? Effect.fail(new RpcError.Abort({ text: "the current value is not the expected one" }))
             : Effect.succeed(to)
         )
-        .pipe(Effect.catchTag("Abort", ({ text }) => Effect.fail(new PreconditionFailed({ text }))))
+        .pipe(Effect.catchTag("Abort", ({ text }) => Effect.fail(new RpcError.PreconditionFailed({ text }))))
 
     return {
       read: ({ key }) => Effect.map(store.read(key), (value) => ({ value })),

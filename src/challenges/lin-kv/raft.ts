@@ -14,18 +14,10 @@
  * crash only with `Durability` `synced`: otherwise it forgets its vote and the entries that it has acknowledged.
  */
 import { Effect, HashMap, type Layer, Option, Result, Schema } from "effect"
-import {
-  ClientKeyValue,
-  Json,
-  type Key,
-  KeyDoesNotExist,
-  keyOf,
-  PreconditionFailed,
-  type RpcError,
-  type RpcServer
-} from "../../protocol/index.ts"
-import type { Node, Storage, StorageError, Timers } from "../../services/index.ts"
-import * as Raft from "../../services/raft/Raft.ts"
+import { type Node, RpcError, type RpcServer, type Storage, type StorageError, type Timers } from "../../index.ts"
+import { Json, type Key, keyOf } from "../../protocol.ts"
+import { Raft } from "../../raft.ts"
+import { ClientKeyValue } from "../../internal.ts"
 
 /** The key-value store over Raft. With `hasLeases`, it is the strategy `leases`. */
 export const layer = (options: {
@@ -71,12 +63,12 @@ const apply = (store: Store, { creates, from, key, value }: Command): readonly [
     return [Result.fail(missing), store]
   }
   if (from !== undefined && Option.exists(current, (stored) => keyOf(stored) !== keyOf(from))) {
-    return [Result.fail(new PreconditionFailed({ text: "the current value is not the expected one" })), store]
+    return [Result.fail(new RpcError.PreconditionFailed({ text: "the current value is not the expected one" })), store]
   }
   return [Result.succeed({}), set(store, [key, value])]
 }
 
-const missing = new KeyDoesNotExist({ text: "key does not exist" })
+const missing = new RpcError.KeyDoesNotExist({ text: "key does not exist" })
 
 /** The entries of the store by key. Keys are JSON, and are compared by content. */
 type Store = HashMap.HashMap<Key, Entry>

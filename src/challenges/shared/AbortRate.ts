@@ -6,11 +6,10 @@
  * rollback is to drop that result with its writes.
  */
 import { Context, Effect, Layer, Random, Result } from "effect"
-import { TxnConflict } from "../../protocol/index.ts"
-import type { NodeLayer } from "../../services/index.ts"
+import { type NodeProgram, RpcError } from "../../index.ts"
 
 /** Makes a node abort the fraction `rate` of its writing transactions. */
-export const withAborts = (node: NodeLayer, rate: number): NodeLayer =>
+export const withAborts = (node: NodeProgram.NodeLayer, rate: number): NodeProgram.NodeLayer =>
   Layer.provide(node, Layer.succeed(AbortRate, rate))
 
 /** Whether a transaction commits or aborts after it has run. */
@@ -25,7 +24,12 @@ export const draw = Effect.fnUntraced(function* (
 })
 
 /** Returns the outcome of a transaction, or the definite error `TxnConflict` if its ending is to abort. */
-export const finish = <A, E>(executed: Result.Result<A, E>, ending: Ending): Result.Result<A, E | TxnConflict> =>
-  ending === "abort" && Result.isSuccess(executed) ? Result.fail(new TxnConflict({ text: "aborted" })) : executed
+export const finish = <A, E>(
+  executed: Result.Result<A, E>,
+  ending: Ending
+): Result.Result<A, E | RpcError.TxnConflict> =>
+  ending === "abort" && Result.isSuccess(executed)
+    ? Result.fail(new RpcError.TxnConflict({ text: "aborted" }))
+    : executed
 
 const AbortRate = Context.Reference<number>("glomers/challenges/transactions/AbortRate", { defaultValue: () => 0 })

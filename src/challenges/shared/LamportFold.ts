@@ -3,9 +3,8 @@
  * A strategy says what its items do to the logs. This module adds the watermarks, and starts the node.
  */
 import { Effect, Predicate, Schema, type Scope } from "effect"
-import type { NodeId, TemporarilyUnavailable } from "../../protocol/index.ts"
-import { Durability, Node, type StorageError } from "../../services/index.ts"
-import { type Origin, Replicated } from "../../services/replication/index.ts"
+import { Durability, Node, type NodeId, type RpcError, type StorageError } from "../../index.ts"
+import { Replicated, type Replication } from "../../replication.ts"
 import * as LamportOrder from "./LamportOrder.ts"
 import * as Startup from "./Startup.ts"
 import * as Ticks from "./Ticks.ts"
@@ -32,11 +31,11 @@ export interface Contents<Item extends object, Element> {
 export interface Replica<Item> {
   readonly shared: Replicated.Shared<State, Item | number>
   /** Waits until a starting node has caught up with its peers, or has recovered its watermarks from its disk. */
-  readonly caughtUp: Effect.Effect<void, TemporarilyUnavailable>
+  readonly caughtUp: Effect.Effect<void, RpcError.TemporarilyUnavailable>
   /** Appends an item with the next tick of the Lamport clock. The caller must first wait for `caughtUp`. */
   readonly atNextTick: Ticks.AtNextTick<State, Item | number>
   /** The position below which all records have arrived, and may be shown. `own` is the log that this node writes. */
-  horizon(state: State, own: Origin): number
+  horizon(state: State, own: Replication.Origin): number
 }
 
 /** Joins the replication of the logs called `name`. An incarnation begins at the tick `maxFirstTick` at the latest. */

@@ -14,9 +14,8 @@
  * After Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System" (1978).
  */
 import { HashMap, Option, Schema } from "effect"
-import { NodeId } from "../../protocol/index.ts"
-import { Incarnation } from "../../services/index.ts"
-import type { Origin } from "../../services/replication/index.ts"
+import { Incarnation, NodeId } from "../../index.ts"
+import type { Replication } from "../../replication.ts"
 
 export interface LamportOrder {
   /** The lowest tick that this node may give to its next item. */
@@ -50,7 +49,7 @@ export const position = (nodeIds: ReadonlyArray<NodeId>, node: NodeId, tick: num
  * The lowest position that an item may still have if it has not arrived yet. `own` is the log to which this node
  * appends: a node knows its own clock, and need not wait until it has appended a watermark.
  */
-export const horizon = (order: LamportOrder, nodeIds: ReadonlyArray<NodeId>, own?: Origin): number =>
+export const horizon = (order: LamportOrder, nodeIds: ReadonlyArray<NodeId>, own?: Replication.Origin): number =>
   Math.min(
     ...nodeIds.map((node, index) => {
       const valid = watermarksOf(order, node).find(({ settled }) => settled)
@@ -60,17 +59,17 @@ export const horizon = (order: LamportOrder, nodeIds: ReadonlyArray<NodeId>, own
   )
 
 /** Records a watermark: the later items of this log have at least this tick. An item at tick t implies t + 1. */
-export const observe = (order: LamportOrder, { incarnation, node }: Origin, tick: number): LamportOrder =>
+export const observe = (order: LamportOrder, { incarnation, node }: Replication.Origin, tick: number): LamportOrder =>
   merge(order, { by: [node, incarnation], from: tick, settled: false })
 
 /** Marks these logs as settled: they are their nodes' current logs, and no item of an earlier log can arrive. */
-export const settle = (order: LamportOrder, logs: ReadonlyArray<Origin>): LamportOrder =>
+export const settle = (order: LamportOrder, logs: ReadonlyArray<Replication.Origin>): LamportOrder =>
   logs
     .map(({ incarnation, node }): Watermark => ({ by: [node, incarnation], from: 0, settled: true }))
     .reduce(merge, order)
 
 /** Whether the clock has passed the watermark of this node's log, so the node should append a new watermark. */
-export const isWatermarkDue = (order: LamportOrder, own: Origin): boolean =>
+export const isWatermarkDue = (order: LamportOrder, own: Replication.Origin): boolean =>
   order.clock > (watermarksOf(order, own.node).find((known) => covers(known, own.incarnation))?.from ?? 0)
 
 export const snapshot = (order: LamportOrder): ReadonlyArray<Watermark> => HashMap.toValues(order.watermarks).flat()

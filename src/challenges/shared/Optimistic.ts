@@ -13,8 +13,8 @@
  *   repeated. After a timeout, or if the doubt remains, the transactions fail with an indefinite error.
  */
 import { Duration, Effect, type Result, Schedule, type Scope } from "effect"
-import { type RpcError, Timeout, TxnConflict } from "../../protocol/index.ts"
-import { GroupCommit, Policy, Time } from "../../services/index.ts"
+import { GroupCommit, Policy, RpcError } from "../../index.ts"
+import { after, upToWaitTimeout } from "../../internal.ts"
 import * as AbortRate from "./AbortRate.ts"
 import { inHalves } from "./inHalves.ts"
 
@@ -51,11 +51,11 @@ export const handler = Effect.fnUntraced(function* <Txn extends Transaction, Com
   const attempt = Effect.fnUntraced(function* (txns: ReadonlyArray<Submitted<Txn>>) {
     const { outcomes, write } = yield* prepare(txns)
     const isCommitted = write === undefined || (yield* commit(write))
-    return isCommitted ? outcomes : yield* new TxnConflict({ text: "another node has committed first" })
+    return isCommitted ? outcomes : yield* new RpcError.TxnConflict({ text: "another node has committed first" })
   })
   // This deadline keeps a batch from blocking all later batches if the store has lost a value that it needs. It is far
   // longer than the clients' timeout, because a batch may have to catch up over a slow link.
-  const inTime = Time.within(Duration.times(yield* Policy.WaitTimeout, 7.5), "the store has not answered")
+  const inTime = Policy.within(Duration.times(yield* Policy.WaitTimeout, 7.5), "the store has not answered")
   const batches = yield* GroupCommit.bounded({
     bySize: true,
     run: (batch: ReadonlyArray<Submitted<Txn>>) =>
@@ -68,7 +68,10 @@ export const handler = Effect.fnUntraced(function* <Txn extends Transaction, Com
 })
 
 /** Runs a write. Returns true if it was applied, and false if it never will be. If that is unknown, it times out. */
-const commit = Effect.fnUntraced(function* ({ check, compareAndSet }: Write): Effect.fn.Return<boolean, Timeout> {
+const commit = Effect.fnUntraced(function* ({
+  check,
+  compareAndSet
+}: Write): Effect.fn.Return<boolean, RpcError.Timeout> {
   const resolve = Effect.fnUntraced(function* (error: RpcError) {
     const { hasMoved, isApplied } = yield* check
     return isApplied || hasMoved ? isApplied : yield* error
@@ -76,13 +79,9 @@ const commit = Effect.fnUntraced(function* ({ check, compareAndSet }: Write): Ef
   const once = compareAndSet.pipe(Effect.as(true), Effect.catch(resolve))
   return yield* Effect.mapError(
     Effect.retry(once, Policy.retryAfterConflict),
-    ({ text }) => new Timeout({ text: `the transaction may have been committed: ${text}` })
+    ({ text }) => new RpcError.Timeout({ text: `the transaction may have been committed: ${text}` })
   )
 })
 
 /** Retries a batch after a conflict. It does not back off: the rival retries within milliseconds, and would win. */
-const rerunBatch = Schedule.spaced("1 millis").pipe(
-  Schedule.jittered,
-  Policy.upToWaitTimeout,
-  Policy.after("TxnConflict")
-)
+const rerunBatch = Schedule.spaced("1 millis").pipe(Schedule.jittered, upToWaitTimeout, after("TxnConflict"))

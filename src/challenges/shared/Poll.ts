@@ -1,7 +1,6 @@
 /** The limits of the reply to a poll. A consumer gets the remaining records with its next poll. */
 import { Array } from "effect"
-import type { Offsets } from "../../protocol/index.ts"
-import { fnv1a, MessageBudget, murmurMix, type NodeLimits } from "../../services/index.ts"
+import { fnv1a, MessageBudget, murmurMix, type NodeLimits, type Offsets } from "../../internal.ts"
 import type { Entry } from "./OffsetTree.ts"
 
 /** Records of several logs, each in order of their offsets. */

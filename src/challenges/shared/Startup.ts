@@ -1,7 +1,6 @@
 /** Makes requests wait until a node that has just started has caught up with its peers. */
 import { type Duration, Effect, Fiber, type Scope } from "effect"
-import { TemporarilyUnavailable } from "../../protocol/index.ts"
-import { Policy, Time } from "../../services/index.ts"
+import { Policy, RpcError } from "../../index.ts"
 
 /**
  * Starts `catchUp` in the background, and returns the effect with which a request waits for it to finish. The wait
@@ -10,11 +9,11 @@ import { Policy, Time } from "../../services/index.ts"
 export const begin = Effect.fnUntraced(function* (
   catchUp: Effect.Effect<void>,
   timeout?: Duration.Input
-): Effect.fn.Return<Effect.Effect<void, TemporarilyUnavailable>, never, Scope.Scope> {
+): Effect.fn.Return<Effect.Effect<void, RpcError.TemporarilyUnavailable>, never, Scope.Scope> {
   const fiber = yield* Effect.forkScoped(catchUp)
   const wait = Fiber.join(fiber).pipe(
-    Time.within(timeout ?? (yield* Policy.WaitTimeout), "this node has just started"),
-    Effect.mapError(({ text }) => new TemporarilyUnavailable({ text }))
+    Policy.within(timeout ?? (yield* Policy.WaitTimeout), "this node has just started"),
+    Effect.mapError(({ text }) => new RpcError.TemporarilyUnavailable({ text }))
   )
   // Once the node has caught up, a request returns at once, without starting a timeout.
   return Effect.suspend(() => fiber.pollUnsafe() ?? wait)

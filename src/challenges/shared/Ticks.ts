@@ -11,9 +11,9 @@
  * from the first start of the cluster.
  */
 import { Clock, Effect, Result, Schedule } from "effect"
-import { type RpcError, TemporarilyUnavailable } from "../../protocol/index.ts"
-import { Durability, Incarnation, Node, Policy } from "../../services/index.ts"
-import type { Replicated } from "../../services/replication/index.ts"
+import { Durability, Incarnation, Node, Policy, RpcError } from "../../index.ts"
+import type { Replicated } from "../../replication.ts"
+import { startedAt } from "../../internal.ts"
 import type { LamportOrder } from "./LamportOrder.ts"
 
 /**
@@ -42,7 +42,7 @@ export const make = Effect.fnUntraced(function* <State extends { readonly order:
       return yield* shared.modifyOrFail((state, log) => {
         const tick = Math.max(state.order.clock, Math.min(first(since, log.incarnation), maxFirst))
         return reliesOnTime && isTooEarly(since, tick, now)
-          ? Result.fail(new TemporarilyUnavailable({ text: `more than ${perMilli} writes a millisecond` }))
+          ? Result.fail(new RpcError.TemporarilyUnavailable({ text: `more than ${perMilli} writes a millisecond` }))
           : decide(tick, state, log)
       })
     },
@@ -58,11 +58,11 @@ export const perMilli: number = 4
 
 /** The first tick of the incarnation `own`: the ticks that have passed since the cluster's first start, `since`. */
 export const first = (since: Incarnation.Incarnation, own: Incarnation.Incarnation): number =>
-  perMilli * (Incarnation.startedAt(own) - Incarnation.startedAt(since))
+  perMilli * (startedAt(own) - startedAt(since))
 
 /** Whether a node must wait before it uses a tick, because a restart at the time `now` could reuse that tick. */
 export const isTooEarly = (since: Incarnation.Incarnation, tick: number, now: number): boolean => {
-  const waitMillis = Incarnation.startedAt(since) + tick / perMilli + resolutionMillis - now
+  const waitMillis = startedAt(since) + tick / perMilli + resolutionMillis - now
   return waitMillis > 0 && waitMillis <= maxSkewMillis
 }
 

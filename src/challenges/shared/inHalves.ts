@@ -1,6 +1,6 @@
 /** Finds the items of a batch that a store refuses as too long, so that the others can succeed. */
 import { Array, Effect, Result } from "effect"
-import type { RpcError } from "../../protocol/index.ts"
+import type { RpcError } from "../../index.ts"
 
 /**
  * Runs a batch, and returns the outcome of each item. A batch that is refused with `MalformedRequest` is split into

@@ -12,7 +12,7 @@ import {
   Timeout
 } from "../../protocol/RpcError.ts"
 import { KeyValue } from "../../protocol/Services.ts"
-import * as Deprecated from "../deprecated/InheritedRetries.ts"
+import * as Deprecated from "../../deprecated/InheritedRetries.ts"
 import type { CallOptions, Node } from "../Node.ts"
 import * as Policy from "../Policy.ts"
 import * as Time from "../Time.ts"

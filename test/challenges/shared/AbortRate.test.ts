@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Random } from "effect"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { withAborts } from "../../../src/challenges/shared/AbortRate.ts"
-import type { NodeLayer } from "../../../src/services/index.ts"
+import type { NodeProgram } from "../../../src/index.ts"
 import { isError } from "../../support/services/replies.ts"
 import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
@@ -19,7 +19,7 @@ const all = challenges
 
 const strategies = Array.dedupeWith(all, (a, b) => a.layer === b.layer)
 
-const start = Effect.fnUntraced(function* (layer: NodeLayer) {
+const start = Effect.fnUntraced(function* (layer: NodeProgram.NodeLayer) {
   const cluster = yield* TestCluster.start(layer, { durability: "synced" })
   return { cluster, run: (...txn: ReadonlyArray<unknown>) => cluster.ask("n0", { type: "txn", txn }) }
 })

@@ -1,4 +1,37 @@
-import { Broadcast, Counter, CustomWorkload, Durability, Duration, Echo, Effect, Flush, GroupCommit, Layer, LinKv, LinTso, Node, NodeId, NodeLimits, NodeProgram, NodeRuntime, NodeStdio, OneWay, Option, Ping, Policy, Raft, Ref, Replicated, Replication, Rpc, Rpcs, Schedule, Schema, Seeds, SeqKv, Simulation, Storage, StorageError, TestNode, TestTransport, Timers, Topology, Transport, VirtualTime, assert, gossip, inNodes, insertAll, it, layer, learn, makeLimits, own, row, type Row, type SequentialObject } from "../support/exports/exampleContext.ts"
+import { Broadcast, Counter, CustomWorkload, Durability, Duration, Echo, Effect, Flush, GroupCommit, Json, Layer, LinKv, LinTso, Node, NodeId, NodeLimits, NodeProgram, NodeRuntime, NodeStdio, OneWay, Option, Ping, Policy, Raft, Ref, Replicated, Replication, Rpc, Rpcs, Schedule, Schema, Seeds, SeqKv, Simulation, Storage, StorageError, TestNode, TestTransport, Timers, Topology, Transport, VirtualTime, assert, gossip, inNodes, insertAll, it, layer, learn, makeLimits, own, row, sleep, type Row, type SequentialObject } from "../support/exports/exampleContext.ts"
+
+it.live("src/deprecated/raft/CallbackRaft.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+let sum = 0
+const counter = yield* Raft.make({
+  name: "counter",
+  command: Schema.Int,
+  apply: (delta) => (sum += delta),
+  element: Schema.Int,
+  take: () => [sum],
+  restore: ([taken = 0]) => {
+    sum = taken
+  }
+})
+
+const total = yield* counter.submit(7)
+yield* counter.upToDate // from here on `sum` includes all earlier commands
+return { counter, total }
+  }))
+)
+
+it.live("src/namespaces/NodeRuntime.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+NodeRuntime.runMain(Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) }))
+  }))
+)
+
+it.live("src/protocol.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const layer = Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) })
+return { layer }
+  }))
+)
 
 it.live("src/protocol/OneWay.ts", () =>
   inNodes((node) => Effect.gen(function* () {
@@ -217,39 +250,6 @@ const counter: SequentialObject<number, "increment", number> = {
   step: (count, _input, output) => (output === undefined || output === count + 1 ? count + 1 : undefined)
 }
 return { counter }
-  }))
-)
-
-it.live("workbench/exports/NodeRuntime.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-NodeRuntime.runMain(Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) }))
-  }))
-)
-
-it.live("workbench/exports/deprecated/raft/CallbackRaft.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-let sum = 0
-const counter = yield* Raft.make({
-  name: "counter",
-  command: Schema.Int,
-  apply: (delta) => (sum += delta),
-  element: Schema.Int,
-  take: () => [sum],
-  restore: ([taken = 0]) => {
-    sum = taken
-  }
-})
-
-const total = yield* counter.submit(7)
-yield* counter.upToDate // from here on `sum` includes all earlier commands
-return { counter, total }
-  }))
-)
-
-it.live("workbench/exports/protocol.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-const layer = Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) })
-return { layer }
   }))
 )
 

@@ -3,6 +3,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, FileSystem, Layer, Path } from "effect"
 import { FetchHttpClient, HttpClient } from "effect/http"
+import { globSync } from "node:fs"
 import manifest from "../../../package.json" with { type: "json" }
 import { challenges } from "../../../src/challenges/registry.ts"
 import { Bundle } from "../support/cli/Bundle.ts"
@@ -14,7 +15,7 @@ import * as NatsServer from "../support/nats/NatsServer.ts"
 import { run } from "../support/Sources.ts"
 import { hasLockStep } from "../support/world/guests/lockstep/probes.ts"
 import * as Packed from "../support/exports/Packed.ts"
-import { copyExamples, install, newProject, versioned } from "../support/exports/Projects.ts"
+import { copyExamples, copySolutions, install, newProject, versioned } from "../support/exports/Projects.ts"
 
 /** One challenge of each workload. */
 const ofWorkloads = [...new Map(challenges.map(({ id, workload }) => [workload, id])).values()]
@@ -77,6 +78,25 @@ const get = Effect.fnUntraced(function* (address: string) {
   assert.strictEqual(response.status, 200, address)
   return yield* response.text
 }, Effect.provide(FetchHttpClient.layer))
+
+/** Makes a folder in the project, with the project's packages and settings. It is removed after the test. */
+const subproject = Effect.fnUntraced(function* (prefix: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const directory = (yield* Project).folder
+  const folder = yield* fileSystem.makeTempDirectoryScoped({ directory, prefix })
+  yield* fileSystem.copyFile(`${directory}/tsconfig.json`, `${folder}/tsconfig.json`)
+  return folder
+})
+
+const writeProgram = (file: string, code: string) =>
+  FileSystem.FileSystem.use((fileSystem) => fileSystem.writeFileString(file, code, { mode: 0o755 }))
+
+const mainOfCounter = `#!/usr/bin/env node
+import { NodeRuntime } from "glomers"
+import { layer } from "./4-counter/perNode.ts"
+
+NodeRuntime.runMain(layer("grow-only"))
+`
 
 /** Without a `PATH`, there is no browser to start. */
 const withoutBrowser = { PATH: "" }
@@ -165,6 +185,33 @@ it("is loaded", () => {})`
       const { folder } = yield* Project
       const flags = ["--node-count", "3", "--time-limit", "2", "--bin", "./main.ts"]
       assert.match(yield* run(folder, "npx", "--no", "glomers", "test", "3b", ...flags), /^3b .* valid /m)
+    })
+  )
+
+  it.effect("compiles the plain solutions with other imports alone, and finds the copy of challenge 4 valid", () =>
+    Effect.gen(function* () {
+      const project = yield* subproject("solutions")
+      const copied = yield* copySolutions(project, [
+        "1-echo/echo.ts",
+        "4-counter/perNode.ts",
+        ...globSync("*/simple.ts", { cwd: "src/challenges" })
+      ])
+      assert.includeMembers([...copied], ["3-broadcast/simple.ts", "4-counter/OwnTotal.ts", "shared/AbortRate.ts"])
+      yield* writeProgram(`${project}/main.ts`, mainOfCounter)
+      yield* run(project, "../node_modules/.bin/tsc")
+      const test = ["test", "4", "--bin", "./main.ts", "--simulated"]
+      assert.match(yield* run(project, "../node_modules/.bin/glomers", ...test), /^4 .* valid /m)
+    })
+  )
+
+  it.effect("compiles README's example unchanged, and finds it valid with ten seeds and --strict", () =>
+    Effect.gen(function* () {
+      const project = yield* subproject("readme")
+      const [example] = Markdown.code(yield* (yield* FileSystem.FileSystem).readFileString("README.md"))
+      yield* writeProgram(`${project}/main.ts`, example!)
+      yield* run(project, "../node_modules/.bin/tsc")
+      const test = ["test", "4", "--bin", "./main.ts", "--simulated", "--strict", "--seeds", "1..10"]
+      assert.include(yield* run(project, "../node_modules/.bin/glomers", ...test), "10 of 10 valid")
     })
   )
 

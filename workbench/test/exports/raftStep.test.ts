@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { pass, withTime } from "../../../test/support/services/settle.ts"
 import * as TestCluster from "../../../test/support/services/TestCluster.ts"
-import { Raft } from "../../exports/raft.ts"
+import { Raft } from "../../../src/raft.ts"
 import { observing, snapshotsWithoutSessions, staleReads } from "./released/raftStep.ts"
 
 /** Three nodes that replicate a sum, and run a step that was written against 0.2.0. */

@@ -4,7 +4,7 @@ import type { Check } from "../../../src/challenges/Guarantees.ts"
 import type { WorkloadName } from "../../../src/challenges/Official.ts"
 import { type RpcError, TemporarilyUnavailable } from "../../../src/protocol/RpcError.ts"
 import { RpcServer } from "../../../src/protocol/Rpcs.ts"
-import { LwwKv, Node } from "../../../src/services/index.ts"
+import { LwwKv, Node } from "../../../src/index.ts"
 import { isClient } from "../../record/isClient.ts"
 import type { Plant } from "./run.ts"
 

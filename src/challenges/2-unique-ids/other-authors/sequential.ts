@@ -10,8 +10,8 @@
  * may be reserved and never returned, which leaves a gap.
  */
 import { Effect, type Layer, Option, Schema } from "effect"
-import { type RpcServer, TemporarilyUnavailable, UniqueIds } from "../../../protocol/index.ts"
-import { GroupCommit, LinKv } from "../../../services/index.ts"
+import { GroupCommit, LinKv, RpcError, type RpcServer } from "../../../index.ts"
+import { UniqueIds } from "../../../protocol.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer | LinKv> = UniqueIds.toLayer(
   Effect.gen(function* () {
@@ -23,7 +23,7 @@ export const layer: Layer.Layer<never, never, RpcServer | LinKv> = UniqueIds.toL
           .pipe(
             Effect.map((last) => requests.map((_, index) => last + 1 - requests.length + index)),
             Effect.catchTag("PreconditionFailed", () =>
-              Effect.fail(new TemporarilyUnavailable({ text: "other nodes were faster each time" }))
+              Effect.fail(new RpcError.TemporarilyUnavailable({ text: "other nodes were faster each time" }))
             )
           )
     })

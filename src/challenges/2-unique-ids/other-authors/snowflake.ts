@@ -10,8 +10,8 @@
  * From Twitter's Snowflake (2010).
  */
 import { Clock, Effect, type Layer, Ref } from "effect"
-import { Abort, type RpcServer, UniqueIds } from "../../../protocol/index.ts"
-import { Node } from "../../../services/index.ts"
+import { Node, RpcError, type RpcServer } from "../../../index.ts"
+import { UniqueIds } from "../../../protocol.ts"
 
 /** The instant from which these ids count milliseconds: 2020-01-01T00:00:00Z. Their 41 bits last until 2089. */
 export const epochMillis: number = 1_577_836_800_000
@@ -20,12 +20,14 @@ const nodeBits = 10n
 const sequenceBits = 12n
 const sequenceLimit = 1 << Number(sequenceBits)
 
-export const layer: Layer.Layer<never, Abort, RpcServer | Node> = UniqueIds.toLayer(
+export const layer: Layer.Layer<never, RpcError.Abort, RpcServer | Node> = UniqueIds.toLayer(
   Effect.gen(function* () {
     const node = yield* Node
     const index = node.nodeIds.indexOf(node.id)
     if (index >= 1 << Number(nodeBits)) {
-      return yield* new Abort({ text: `snowflake has room for ${1 << Number(nodeBits)} nodes, this is node ${index}` })
+      return yield* new RpcError.Abort({
+        text: `snowflake has room for ${1 << Number(nodeBits)} nodes, this is node ${index}`
+      })
     }
 
     const last = yield* Ref.make<Stamp>({ millis: 0, sequence: 0 })

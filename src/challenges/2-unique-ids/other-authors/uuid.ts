@@ -9,7 +9,8 @@
  * same seed return the same ids. The default generator is not cryptographic, so these ids are not secret.
  */
 import { Effect, type Layer, Random } from "effect"
-import { type RpcServer, UniqueIds } from "../../../protocol/index.ts"
+import type { RpcServer } from "../../../index.ts"
+import { UniqueIds } from "../../../protocol.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer> = UniqueIds.toLayer({
   generate: () => Effect.map(uuid, (id) => ({ id }))

@@ -10,8 +10,7 @@
  * lacks.
  */
 import { Effect, type Layer, Schedule, type Scope } from "effect"
-import type { NodeId, RpcServer } from "../../../protocol/index.ts"
-import { Node } from "../../../services/index.ts"
+import { Node, type NodeId, type RpcServer } from "../../../index.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Repeats each message to a neighbour until it is acknowledged. */

@@ -6,9 +6,8 @@
  * for its values too.
  */
 import { Effect, type Layer, type Scope } from "effect"
-import type { RpcServer } from "../../../protocol/index.ts"
-import { Node } from "../../../services/index.ts"
-import { Topology } from "../../../services/replication/index.ts"
+import { Node, type RpcServer } from "../../../index.ts"
+import { Topology } from "../../../replication.ts"
 import * as ackedFlood from "./ackedFlood.ts"
 import * as Dissemination from "./Dissemination.ts"
 

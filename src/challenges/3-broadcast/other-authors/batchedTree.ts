@@ -7,8 +7,7 @@
  * is latency: a value waits half a second on average before its first hop.
  */
 import { Chunk, Effect, type Layer, Ref, Schedule, type Schema } from "effect"
-import type { RpcServer } from "../../../protocol/index.ts"
-import { type Node, Timers } from "../../../services/index.ts"
+import { type Node, type RpcServer, Timers } from "../../../index.ts"
 import { joinTree } from "./ackedTree.ts"
 import * as Dissemination from "./Dissemination.ts"
 

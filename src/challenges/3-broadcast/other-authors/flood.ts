@@ -7,8 +7,7 @@
  * nodes. If a message is lost, its value reaches the nodes behind that link only by another path.
  */
 import { Effect, type Layer } from "effect"
-import type { RpcServer } from "../../../protocol/index.ts"
-import { Node } from "../../../services/index.ts"
+import { Node, type RpcServer } from "../../../index.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Sends every new value once to all neighbours except its sender. */

@@ -7,8 +7,7 @@
  * two messages a second on every edge, with or without load, and each message has all values.
  */
 import { Effect, type Layer, Schedule } from "effect"
-import type { RpcServer } from "../../../protocol/index.ts"
-import { Node, Timers } from "../../../services/index.ts"
+import { Node, type RpcServer, Timers } from "../../../index.ts"
 import * as GrowOnlySet from "../../shared/GrowOnlySet.ts"
 import * as Dissemination from "./Dissemination.ts"
 import * as flood from "./flood.ts"

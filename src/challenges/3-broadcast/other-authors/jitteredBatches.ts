@@ -8,8 +8,7 @@
  * repeated, so partitions lose values.
  */
 import { Chunk, Effect, type Layer, Random, Ref, Schedule, type Schema } from "effect"
-import type { RpcServer } from "../../../protocol/index.ts"
-import { Node, Timers } from "../../../services/index.ts"
+import { Node, type RpcServer, Timers } from "../../../index.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Sends the new values of each period once to all neighbours. */

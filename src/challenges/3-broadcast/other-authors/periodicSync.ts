@@ -9,8 +9,7 @@
  * does. The author of `primaryBackup.ts` suggested this, or √n nodes. In a cluster of 25, both are five.
  */
 import { Effect, type Layer, Random, Schedule } from "effect"
-import type { NodeId, RpcServer } from "../../../protocol/index.ts"
-import { Node, Timers } from "../../../services/index.ts"
+import { Node, type NodeId, type RpcServer, Timers } from "../../../index.ts"
 import * as GrowOnlySet from "../../shared/GrowOnlySet.ts"
 import * as Dissemination from "./Dissemination.ts"
 

@@ -11,8 +11,8 @@
  * only.
  */
 import { Effect, type Layer, Random, Schedule, Schema } from "effect"
-import { Json, OneWay, Rpc, type RpcServer } from "../../../protocol/index.ts"
-import { Node, Timers } from "../../../services/index.ts"
+import { Node, OneWay, Rpc, type RpcServer, Timers } from "../../../index.ts"
+import { Json } from "../../../protocol.ts"
 import * as GrowOnlySet from "../../shared/GrowOnlySet.ts"
 import * as Dissemination from "./Dissemination.ts"
 import type * as periodicSync from "./periodicSync.ts"

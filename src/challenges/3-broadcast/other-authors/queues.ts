@@ -11,8 +11,7 @@
  * time.
  */
 import { Chunk, Effect, type Layer, Ref, Schedule, type Schema } from "effect"
-import type { NodeId, RpcServer } from "../../../protocol/index.ts"
-import { Node, Timers } from "../../../services/index.ts"
+import { Node, type NodeId, type RpcServer, Timers } from "../../../index.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Sends each neighbour's queued values every 150 ms, and also as soon as the queue holds `limit` values. */

@@ -13,9 +13,9 @@
  * node then occupies a slot in every round.
  */
 import { Array, Chunk, Effect, type Layer, Random, Ref, Schedule, Schema } from "effect"
-import { Json, type NodeId, OneWay, type RpcServer } from "../../../protocol/index.ts"
-import { Node, Timers } from "../../../services/index.ts"
-import { Count, VersionVector } from "../../../services/replication/index.ts"
+import { Node, type NodeId, OneWay, type RpcServer, Timers } from "../../../index.ts"
+import { Json } from "../../../protocol.ts"
+import { VersionVector } from "../../../replication.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Sends heartbeats with version vectors to half of the nodes, and replies to them with missing values. */
@@ -64,10 +64,10 @@ export const layer = (choice: "random" | "silent"): Layer.Layer<never, never, Rp
     })
   )
 
-const Heartbeat = OneWay.make("heartbeat", { have: VersionVector })
+const Heartbeat = OneWay.make("heartbeat", { have: VersionVector.VersionVector })
 
 /** Consecutive values of one node: the index of the node, the sequence number of the first value, and the values. */
-const Run = Schema.Tuple([Count, Count, Schema.Array(Json)])
+const Run = Schema.Tuple([VersionVector.Count, VersionVector.Count, Schema.Array(Json)])
 type Run = typeof Run.Type
 
 const Delta = OneWay.make("delta", { runs: Schema.Array(Run) })
@@ -76,7 +76,7 @@ const Delta = OneWay.make("delta", { runs: Schema.Array(Run) })
 type Logs = ReadonlyArray<Chunk.Chunk<Schema.Json>>
 
 /** The values that a node with the counts `have` lacks, up to `maxValues`, so that they fit into a message. */
-const runsBeyond = (logs: Logs, have: VersionVector): ReadonlyArray<Run> => {
+const runsBeyond = (logs: Logs, have: VersionVector.VersionVector): ReadonlyArray<Run> => {
   const [, runs] = Array.mapAccum(logs, maxValues, (room, log, origin): [number, Run] => {
     const first = have[origin]!
     const values = Chunk.toReadonlyArray(log).slice(first, first + room)

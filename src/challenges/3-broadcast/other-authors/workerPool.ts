@@ -9,8 +9,7 @@
  * takes longer than 100 ms, values still arrive, but are repeated forever.
  */
 import { Effect, type Layer, Queue, Schedule } from "effect"
-import type { NodeId, RpcServer } from "../../../protocol/index.ts"
-import { Node, Timers } from "../../../services/index.ts"
+import { Node, type NodeId, type RpcServer, Timers } from "../../../index.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer | Node | Timers> = Dissemination.layer(

@@ -14,8 +14,9 @@
  * second or many messages are lost.
  */
 import { Effect, type Layer, Option, Schedule, Schema } from "effect"
-import { Counter, NodeId, type RpcServer } from "../../../protocol/index.ts"
-import { GroupCommit, idGenerator, Node, Policy, SeqKv } from "../../../services/index.ts"
+import { GroupCommit, Node, NodeId, Policy, type RpcServer, SeqKv } from "../../../index.ts"
+import { Counter } from "../../../protocol.ts"
+import { backOff, idGenerator, unlessInvalid } from "../../../internal.ts"
 import * as Delta from "../Delta.ts"
 
 export const layer = (kind: Delta.Kind): Layer.Layer<never, never, RpcServer | Node | SeqKv> =>
@@ -71,4 +72,4 @@ const key = "counter"
  * The delays before a refused compare-and-set is tried again. They are short, because reads may be stale and catch up
  * only gradually, so a node that backs off too long starves.
  */
-const retrySoon = Policy.backOff("1 millis", "100 millis").pipe(Schedule.jittered, Policy.unlessInvalid)
+const retrySoon = backOff("1 millis", "100 millis").pipe(Schedule.jittered, unlessInvalid)

@@ -10,9 +10,9 @@
  * crashes before it has sent its total. At the other levels, each addition is published before it is acknowledged.
  */
 import { Effect, Layer, Option, Schedule, SynchronizedRef } from "effect"
-import { Counter, type RpcServer } from "../../../protocol/index.ts"
-import { Durability, type Node, type Storage, type StorageError, Timers } from "../../../services/index.ts"
-import { Flush, Replicated, Topology } from "../../../services/replication/index.ts"
+import { Durability, type Node, type RpcServer, type Storage, type StorageError, Timers } from "../../../index.ts"
+import { Counter } from "../../../protocol.ts"
+import { Flush, Replicated, Topology } from "../../../replication.ts"
 import * as Delta from "../Delta.ts"
 import * as LogTotals from "../LogTotals.ts"
 

@@ -9,9 +9,9 @@
  * crashes before it has sent the batch.
  */
 import { Effect, Layer, Option, Result } from "effect"
-import { Counter, type RpcServer } from "../../../protocol/index.ts"
-import type { Node, Storage, StorageError, Timers } from "../../../services/index.ts"
-import { Flush, Replicated, Topology } from "../../../services/replication/index.ts"
+import type { Node, RpcServer, Storage, StorageError, Timers } from "../../../index.ts"
+import { Counter } from "../../../protocol.ts"
+import { Flush, Replicated, Topology } from "../../../replication.ts"
 import * as Delta from "../Delta.ts"
 import * as LogTotals from "../LogTotals.ts"
 

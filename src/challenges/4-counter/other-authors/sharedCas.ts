@@ -17,8 +17,9 @@
  * `queuedRequests` of them wait for the store or for a peer, and a client waits for at most `Policy.WaitTimeout`.
  */
 import { Effect, Fiber, FiberSet, type Layer, Schedule, Schema, SynchronizedRef } from "effect"
-import { Counter, Crash, type NodeId, Rpc, type RpcError, type RpcServer } from "../../../protocol/index.ts"
-import { Node, NodeLimits, Policy, Quota, SeqKv, Time } from "../../../services/index.ts"
+import { Node, type NodeId, Policy, Rpc, RpcError, type RpcServer, SeqKv } from "../../../index.ts"
+import { Counter } from "../../../protocol.ts"
+import { NodeLimits, Quota } from "../../../internal.ts"
 import * as Delta from "../Delta.ts"
 
 export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer | Node | SeqKv> =>
@@ -51,7 +52,7 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer 
         ).pipe(
           Effect.flatMap(Effect.fromResult),
           // Other nodes count the addition in any case, so an error must not be definite.
-          Effect.mapError((error) => (error.definite ? new Crash({ text: error.text }) : error)),
+          Effect.mapError((error) => (error.definite ? new RpcError.Crash({ text: error.text }) : error)),
           Effect.as({}),
           countedIn(uncounted),
           FiberSet.run(fibers),
@@ -68,7 +69,7 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer 
           yield* Effect.andThen(admit(uncounted), admit(unacknowledged))
           const tellAll = Effect.forEach(node.peers, (peer) => tell(peer, delta), { concurrency: "unbounded" })
           yield* FiberSet.run(fibers, countedIn(unacknowledged)(tellAll), { startImmediately: false })
-          return yield* count(delta).pipe(Time.within(timeout, "the store does not have the addition yet"))
+          return yield* count(delta).pipe(Policy.within(timeout, "the store does not have the addition yet"))
         }),
         read: () => Effect.map(store.read(key), (value) => ({ value }))
       }

@@ -12,8 +12,8 @@
  * the store is silent, additions and reads fail with a timeout.
  */
 import { Effect, HashMap, Layer, Option, Ref, Schedule, Schema } from "effect"
-import { Counter, NodeId, OneWay, type RpcError, type RpcServer } from "../../../protocol/index.ts"
-import { Node, Policy, SeqKv, Timers } from "../../../services/index.ts"
+import { Node, NodeId, OneWay, Policy, type RpcError, type RpcServer, SeqKv, Timers } from "../../../index.ts"
+import { Counter } from "../../../protocol.ts"
 import * as Delta from "../Delta.ts"
 import { OwnTotal } from "../OwnTotal.ts"
 import { observe, type Totals } from "../perNode.ts"

@@ -3,8 +3,9 @@
  * and commits. The items of a restarted node are applied after the items of its earlier incarnations.
  */
 import { HashMap, HashSet, Option, Schema, SchemaTransformation } from "effect"
-import { isList, Json, Offset, Offsets } from "../../../protocol/index.ts"
-import { CausalOrder, type Origin, Replicated } from "../../../services/replication/index.ts"
+import { Json } from "../../../protocol.ts"
+import { CausalOrder, Replicated, type Replication } from "../../../replication.ts"
+import { isList, Offset, Offsets } from "../../../internal.ts"
 import * as Topics from "../../shared/Topics.ts"
 
 /** The applied records and commits, and the items that still wait for items of an earlier incarnation. */
@@ -46,7 +47,7 @@ export interface Send {
  */
 export const append = (
   order: State,
-  log: Origin,
+  log: Replication.Origin,
   { id, key, record }: Send,
   gap: number
 ): Replicated.Decision<number, Item> => {
@@ -60,11 +61,11 @@ export const append = (
 }
 
 /** The item that commits these offsets. None if all of them are already committed. */
-export const commit = (order: State, log: Origin, offsets: Offsets): Option.Option<Item> =>
+export const commit = (order: State, log: Replication.Origin, offsets: Offsets): Option.Option<Item> =>
   Option.map(Topics.uncommitted(order.state.topics, offsets), (change) => itemOf(order, log, change))
 
 /** Wraps a change as the next item of this node's log, ordered after the items of its earlier incarnations. */
-const itemOf = (order: State, log: Origin, change: Change): Item => ({
+const itemOf = (order: State, log: Replication.Origin, change: Change): Item => ({
   after: CausalOrder.causes(order, log).filter(([node]) => node === log.node),
   news: change
 })

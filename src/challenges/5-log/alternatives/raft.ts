@@ -14,9 +14,10 @@
  * with `Durability` `synced`.
  */
 import { Effect, type Layer } from "effect"
-import { isList, Kafka, type RpcServer } from "../../../protocol/index.ts"
-import type { Node, Storage, StorageError, Timers } from "../../../services/index.ts"
-import * as Raft from "../../../services/raft/Raft.ts"
+import type { Node, RpcServer, Storage, StorageError, Timers } from "../../../index.ts"
+import { Kafka } from "../../../protocol.ts"
+import { Raft } from "../../../raft.ts"
+import { isList } from "../../../internal.ts"
 import * as Startup from "../../shared/Startup.ts"
 import * as Topics from "../../shared/Topics.ts"
 

@@ -16,18 +16,20 @@
  * before its next batch, which is at most 50 ms later.
  */
 import { Duration, Effect, Layer, Option, Result, Schedule, Schema } from "effect"
-import { Json, Kafka, Offset, Rpc, type RpcServer, TemporarilyUnavailable, Timeout } from "../../../protocol/index.ts"
 import {
   Durability,
-  idGenerator,
   Node,
-  NodeLimits,
   Policy,
+  Rpc,
+  RpcError,
+  type RpcServer,
   type Storage,
   type StorageError,
   type Timers
-} from "../../../services/index.ts"
-import { Flush, Replicated, Topology } from "../../../services/replication/index.ts"
+} from "../../../index.ts"
+import { Json, Kafka } from "../../../protocol.ts"
+import { Flush, Replicated, Topology } from "../../../replication.ts"
+import { idGenerator, NodeLimits, Offset } from "../../../internal.ts"
 import { Ownership, rendezvous } from "../Ownership.ts"
 import * as Startup from "../../shared/Startup.ts"
 import * as Topics from "../../shared/Topics.ts"
@@ -47,7 +49,7 @@ const handlers: Layer.Layer<never, StorageError, RpcServer | Ownership | Replica
       const call = node.call(Forward, ownerOf(key), { key, msg, name: yield* nextId }, { schedule: Policy.sendOnce })
       return yield* Effect.retry(call, whileRefused).pipe(
         // The error must be indefinite: the owner may still accept a duplicate of the request.
-        Effect.catchTag("TemporarilyUnavailable", ({ text }) => Effect.fail(new Timeout({ text })))
+        Effect.catchTag("TemporarilyUnavailable", ({ text }) => Effect.fail(new RpcError.Timeout({ text })))
       )
     })
     yield* node.handle(Forward, ({ key, msg, name }) => append({ key, record: msg, id: name }))
@@ -86,7 +88,9 @@ const makeAppend = Effect.fnUntraced(function* (shared: Replicated.Shared<OwnedT
     return yield* shared.modifyOrFail((state, log) => {
       const [offset, item] = OwnedTopics.append(state, log, send, gap)
       return Option.isSome(item) && canLoseRecords && limits.markIfReached("unconfirmedRecords", log.unconfirmed)
-        ? Result.fail(new TemporarilyUnavailable({ text: `no peer has the last ${limits.unconfirmedRecords} records` }))
+        ? Result.fail(
+            new RpcError.TemporarilyUnavailable({ text: `no peer has the last ${limits.unconfirmedRecords} records` })
+          )
         : Result.succeed([{ offset }, item])
     })
   })

@@ -10,8 +10,9 @@
  * every record has an id, and a node looks for it before it appends the record again.
  */
 import { Context, Effect, HashMap, Layer, Option, Ref, Schedule, Schema } from "effect"
-import { Abort, isLongerThan, Json, type RpcError, TemporarilyUnavailable, Timeout } from "../../../protocol/index.ts"
-import { idGenerator, LinKv, type Node, NodeLimits, Reconnections } from "../../../services/index.ts"
+import { LinKv, type Node, RpcError } from "../../../index.ts"
+import { Json } from "../../../protocol.ts"
+import { idGenerator, isLongerThan, NodeLimits, Reconnections } from "../../../internal.ts"
 import type { Entry } from "../../shared/OffsetTree.ts"
 
 export class SegmentChains extends Context.Service<
@@ -54,7 +55,7 @@ const make: Effect.Effect<SegmentChains["Service"], never, Node | LinKv> = Effec
   /** After a refused write, checks whether the segment has the record anyway, because a duplicate was applied. */
   const findDespite = Effect.fnUntraced(function* (refusal: RpcError, name: SegmentName, id: string) {
     // If this read fails, it is unknown whether the record was appended, so the error must be indefinite.
-    const segment = yield* Effect.mapError(fetch(name), ({ text }) => new Timeout({ text }))
+    const segment = yield* Effect.mapError(fetch(name), ({ text }) => new RpcError.Timeout({ text }))
     return indexIn(segment, id) >= 0 ? segment : yield* forClient(refusal)
   })
 
@@ -103,7 +104,7 @@ const orEmpty = Option.getOrElse((): Segment => [])
 const indexIn = (segment: Segment, id: string): number => segment.findLastIndex(([known]) => known === id)
 
 /** Cancels an append to a segment, because the segment is full, or the store may have lost earlier segments. */
-class OtherSegment extends Abort {}
+class OtherSegment extends RpcError.Abort {}
 
 /** Retries an append at once if it failed with `OtherSegment`. */
 const inOtherSegment = Schedule.forever.pipe(
@@ -116,7 +117,7 @@ const isRefusal = (error: RpcError): boolean => error.definite && !(error instan
 
 /** Reports a lost race as `TemporarilyUnavailable`, because the client's request had no precondition to fail. */
 const forClient = (refusal: RpcError): RpcError =>
-  refusal._tag === "PreconditionFailed" ? new TemporarilyUnavailable({ text: refusal.text }) : refusal
+  refusal._tag === "PreconditionFailed" ? new RpcError.TemporarilyUnavailable({ text: refusal.text }) : refusal
 
 /** Caches the full segments of each log. A reconnection empties the cache, since the store may have lost them. */
 interface SegmentCache {

@@ -5,8 +5,8 @@
  * compare-and-set therefore reads the value again. Offsets only grow, so a write can be repeated after a timeout.
  */
 import { Array, Context, Effect, Layer, Option, Schema } from "effect"
-import { NodeId, Offsets, type RpcError } from "../../../protocol/index.ts"
-import { GroupCommit, LinKv, Node, Policy } from "../../../services/index.ts"
+import { GroupCommit, LinKv, Node, NodeId, Policy, type RpcError } from "../../../index.ts"
+import { Offsets } from "../../../internal.ts"
 import * as Topics from "../../shared/Topics.ts"
 
 export class StoredCommits extends Context.Service<

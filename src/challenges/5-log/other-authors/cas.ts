@@ -8,8 +8,9 @@
  * An acknowledged record is in the store, and survives every crash. Not guaranteed: any request without the store.
  */
 import { Effect, Layer } from "effect"
-import { Kafka, type RpcServer } from "../../../protocol/index.ts"
-import { type LinKv, type Node, NodeLimits } from "../../../services/index.ts"
+import type { LinKv, Node, RpcServer } from "../../../index.ts"
+import { Kafka } from "../../../protocol.ts"
+import { NodeLimits } from "../../../internal.ts"
 import * as Poll from "../../shared/Poll.ts"
 import { SegmentChains } from "./SegmentChains.ts"
 import { StoredCommits } from "./StoredCommits.ts"

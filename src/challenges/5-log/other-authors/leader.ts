@@ -3,8 +3,7 @@
  * the same limits. Its segments are fuller, which saves messages, but one node does most of the work.
  */
 import { Layer } from "effect"
-import type { RpcError, RpcServer } from "../../../protocol/index.ts"
-import type { LinKv, Node, Timers } from "../../../services/index.ts"
+import type { LinKv, Node, RpcError, RpcServer, Timers } from "../../../index.ts"
 import { firstNode, Ownership } from "../Ownership.ts"
 import { handlers } from "../sharded.ts"
 import { StoredLogs } from "../StoredLog.ts"

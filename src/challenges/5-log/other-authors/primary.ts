@@ -12,8 +12,9 @@
  * records twice.
  */
 import { Array, Effect, HashMap, type Layer, Option, Ref, Schema } from "effect"
-import { Crash, Json, Kafka, Offset, type Offsets, type RpcError, type RpcServer } from "../../../protocol/index.ts"
-import { type Kv, LinKv, Node, NodeLimits, type SeqKv } from "../../../services/index.ts"
+import { type Kv, LinKv, Node, RpcError, type RpcServer, type SeqKv } from "../../../index.ts"
+import { Json, Kafka } from "../../../protocol.ts"
+import { NodeLimits, Offset, type Offsets } from "../../../internal.ts"
 import type { Entry } from "../../shared/OffsetTree.ts"
 import * as Poll from "../../shared/Poll.ts"
 
@@ -45,7 +46,7 @@ export const layer = <Store extends LinKv | SeqKv>(
           { concurrency: limits.callsOfRequest }
         ).pipe(
           // The store may have applied the offsets of other logs, so the error must not be definite.
-          Effect.mapError((error) => (error.definite ? new Crash({ text: error.text }) : error))
+          Effect.mapError((error) => (error.definite ? new RpcError.Crash({ text: error.text }) : error))
         )
         return {}
       })

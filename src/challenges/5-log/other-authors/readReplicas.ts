@@ -14,8 +14,9 @@
  * duplicates is appended twice.
  */
 import { Effect, Layer, Option, Ref, Schedule, Schema } from "effect"
-import { Kafka, type NodeId, Offset, Rpc, type RpcServer } from "../../../protocol/index.ts"
-import { MessageBudget, Node, NodeLimits, Policy, Timers } from "../../../services/index.ts"
+import { Node, type NodeId, Policy, Rpc, type RpcServer, Timers } from "../../../index.ts"
+import { Kafka } from "../../../protocol.ts"
+import { MessageBudget, NodeLimits, Offset } from "../../../internal.ts"
 import * as OffsetTree from "../../shared/OffsetTree.ts"
 import * as Topics from "../../shared/Topics.ts"
 

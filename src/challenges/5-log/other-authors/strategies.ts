@@ -1,5 +1,5 @@
 /** Other authors' designs of the log, for comparison with ours. */
-import { LinKv, SeqKv } from "../../../services/index.ts"
+import { LinKv, SeqKv } from "../../../index.ts"
 import type { Challenge } from "../../Challenge.ts"
 import * as Guarantees from "../../Guarantees.ts"
 import { appliesTwice, onFirstNode, owned } from "../declarations.ts"

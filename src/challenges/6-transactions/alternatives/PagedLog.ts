@@ -4,9 +4,8 @@
  * key.
  */
 import { Schema } from "effect"
-import { isLongerThan } from "../../../protocol/index.ts"
+import { isLongerThan, type NodeLimits } from "../../../internal.ts"
 import * as Registers from "../Registers.ts"
-import type { NodeLimits } from "../../../services/index.ts"
 
 export const sizes = {
   /** The maximum number of batches in the root. It must be even, because a checkpoint moves half of them. */

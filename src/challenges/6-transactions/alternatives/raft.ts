@@ -12,9 +12,9 @@
  * `Durability` `synced`.
  */
 import { Effect, type Layer, Result, Schema } from "effect"
-import { Json, MicroOperation, type RpcServer, Txn } from "../../../protocol/index.ts"
-import type { Node, Storage, StorageError, Timers } from "../../../services/index.ts"
-import * as Raft from "../../../services/raft/Raft.ts"
+import type { Node, RpcServer, Storage, StorageError, Timers } from "../../../index.ts"
+import { Json, MicroOperation, Txn } from "../../../protocol.ts"
+import { Raft } from "../../../raft.ts"
 import * as AbortRate from "../../shared/AbortRate.ts"
 import * as Registers from "../Registers.ts"
 

@@ -16,14 +16,8 @@
  * The design follows the Datomic chapter of Maelstrom's guide, with checkpoints instead of a chain of thunks.
  */
 import { Array, Effect, Layer, Option, Result } from "effect"
-import {
-  type CompletedMicroOperation,
-  type MicroOperation,
-  type RpcError,
-  type RpcServer,
-  Txn
-} from "../../../protocol/index.ts"
-import type { LinKv, Node } from "../../../services/index.ts"
+import type { LinKv, Node, RpcError, RpcServer } from "../../../index.ts"
+import { type CompletedMicroOperation, type MicroOperation, Txn } from "../../../protocol.ts"
 import * as AbortRate from "../../shared/AbortRate.ts"
 import * as Registers from "../Registers.ts"
 import * as Optimistic from "../../shared/Optimistic.ts"

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Random } from "effect"
 import { challenge3b } from "../../../../src/challenges/3-broadcast/challenge.ts"
-import { Broadcast } from "../../../../src/protocol/index.ts"
+import { Broadcast } from "../../../../src/protocol.ts"
 import { pass } from "../../../support/services/settle.ts"
 import type { TestCluster } from "../../../support/services/TestCluster.ts"
 import { read, startInLine } from "../../../support/challenges/3-broadcast/line.ts"

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../../src/challenges/4-counter/other-authors/sharedTotals.ts"
-import { Counter } from "../../../../src/protocol/index.ts"
+import { Counter } from "../../../../src/protocol.ts"
 import type { TestPeer } from "../../../../src/services/transport/Transport.ts"
 import { pass } from "../../../support/services/settle.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../../src/challenges/5-log/other-authors/readReplicas.ts"
-import { Kafka } from "../../../../src/protocol/index.ts"
+import { Kafka } from "../../../../src/protocol.ts"
 import { pass } from "../../../support/services/settle.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
 

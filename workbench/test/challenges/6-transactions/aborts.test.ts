@@ -4,7 +4,7 @@ import { challenge6c } from "../../../../src/challenges/6-transactions/challenge
 import { Database, handlers } from "../../../../src/challenges/6-transactions/Database.ts"
 import * as Registers from "../../../../src/challenges/6-transactions/Registers.ts"
 import * as AbortRate from "../../../../src/challenges/shared/AbortRate.ts"
-import type { NodeLayer } from "../../../../src/services/index.ts"
+import type { NodeProgram } from "../../../../src/index.ts"
 import { official, run } from "../../support/challenges/runs.ts"
 
 /** The planted bug: this database keeps the writes of a transaction before it looks at its ending. */
@@ -21,7 +21,7 @@ const leaking = Layer.effect(
   )
 )
 
-const test = (layer: NodeLayer, rate: number) =>
+const test = (layer: NodeProgram.NodeLayer, rate: number) =>
   run(AbortRate.withAborts(layer, rate), "txn-rw-register", {
     ...official(challenge6c),
     rate: 100,

@@ -1,0 +1,33 @@
+/**
+ * The parts of the library that some solutions need, but that the package does not export. They may change in any
+ * release. Echo, each `simple.ts` and the default of challenge 4 need nothing from here.
+ */
+
+// JSON, its length, and the limits of the protocol
+export { canonicalText, isList, parseJson } from "./protocol/Json.ts"
+export { estimateLength, isLongerThan } from "./protocol/JsonText.ts"
+export { maxAppends, maxContentLength, maxReadElements } from "./protocol/Limits.ts"
+
+// Further schemas of the workloads
+export { ClientKeyValue } from "./protocol/Services.ts"
+export { CompletedListOperation, ListOperation, Offset, Offsets } from "./protocol/WorkloadCalls.ts"
+
+// The parts from which `Policy` builds its schedules of retries
+export { after, backOff, unlessInvalid, upToWaitTimeout } from "./services/Policy.ts"
+
+// Restarts, of a node and of its stores
+export { idGenerator, startedAt } from "./services/shared/Incarnation.ts"
+export { Reconnections } from "./services/kv/Store.ts"
+
+// The limits of messages and queues
+export * as MessageBudget from "./services/shared/MessageBudget.ts"
+export { NodeLimits } from "./services/shared/NodeLimits.ts"
+export * as Quota from "./services/shared/Quota.ts"
+
+// State on the node's disk
+export type { DurabilityLevel } from "./services/storage/Durability.ts"
+export * as Folded from "./services/storage/Folded.ts"
+
+// Invariants and hashes
+export { invariant } from "./services/shared/invariant.ts"
+export { fnv1a, murmurMix } from "./services/shared/hash.ts"

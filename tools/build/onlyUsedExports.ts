@@ -1,0 +1,13 @@
+import { join } from "node:path"
+import type { Plugin } from "rolldown"
+
+const src = join(import.meta.dirname, "../../src/")
+
+/** The solutions import the entries of the package. This keeps the exports that they do not use out of a bundle. */
+export const onlyUsedExports: Plugin = {
+  name: "only-used-exports",
+  // No bundle uses `NodeRuntime`. But its `import()` would bring Node's modules into a page, and would make every
+  // module of a node load lazily.
+  load: (id) => (id === join(src, "namespaces/NodeRuntime.ts") ? "export {}" : undefined),
+  transform: (_, id) => (id.startsWith(src) ? { moduleSideEffects: false } : undefined)
+}
