@@ -18,6 +18,7 @@ let
         lib.fileset.unions [
           ../workbench/bench
           ../workbench/test
+          ../workbench/testbed
           ../workbench/verification
         ]
       ))

@@ -9,7 +9,7 @@ export const digestOf = (root: string): string => {
     .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile())
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
-    .filter((file) => !/^workbench[/\\](test|bench|docs)[/\\]/.test(file))
+    .filter((file) => !/^workbench[/\\](test|testbed|bench|docs)[/\\]/.test(file))
   for (const file of files.toSorted()) {
     const content = readFileSync(join(root, file))
     hash.update(`${file} ${content.length} `).update(content)

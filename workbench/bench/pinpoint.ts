@@ -5,8 +5,8 @@
 import { Clock, Console, Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 import * as Text from "../plan/Text.ts"
-import { bugs, causesOf } from "../test/nodes/wrong/timing/bugs.ts"
-import { firstFailure } from "../test/support/search/pinpoint/firstFailure.ts"
+import { bugs, causesOf } from "../testbed/timing/bugs.ts"
+import { firstFailure } from "../testbed/timing/firstFailure.ts"
 import * as ProcessorClock from "./ProcessorClock.ts"
 
 /** The share of a run that the stretch may take. */

@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- planted`: how many of the bugs in workbench/test/nodes/planted each command finds. The table is in
+ * `npm run bench -- planted`: how many of the bugs in workbench/testbed/wrong/planted.ts each command finds. The table is in
  * workbench/docs/measurements.md.
  *
  * A command has found a bug if a seed is invalid with the wrong node, and valid with the right one.
@@ -10,10 +10,10 @@ import { planOf as explorationOf, usualGaps } from "../cli/commands/explore/expl
 import type { NodeLayer } from "../../src/services/node/NodeProgram.ts"
 import * as Text from "../plan/Text.ts"
 import { explore } from "../search/explore.ts"
-import { type Bug, bugs } from "../test/nodes/wrong/layers/planted.ts"
-import { recommended } from "../test/support/nodes/planted/recommended.ts"
+import { type Bug, bugs } from "../testbed/wrong/planted.ts"
+import { recommended } from "../testbed/planted/recommended.ts"
 import * as ProcessorClock from "./ProcessorClock.ts"
-import { planOf, problems, resultOf, rightNode, withSeed } from "../test/support/nodes/planted/run.ts"
+import { planOf, problems, resultOf, rightNode, withSeed } from "../testbed/planted/run.ts"
 
 export const planted = Command.make(
   "planted",

@@ -12,9 +12,9 @@ import * as Guide from "../search/Guide.ts"
 import { usualChangePoints } from "../world/network/DeliveryOrder.ts"
 import { reached } from "../search/Guide.ts"
 import { workloads } from "../workloads/Workloads.ts"
-import { bugs as ofOrder } from "../test/nodes/wrong/layers/mishandlesLateNumbers.ts"
-import type { BrokenNode, Trial } from "../test/nodes/wrong/layers/BrokenNode.ts"
-import { scenarios } from "../test/nodes/wrong/layers/scenarios.ts"
+import { bugs as ofOrder } from "../testbed/wrong/mishandlesLateNumbers.ts"
+import type { BrokenNode, Trial } from "../testbed/wrong/BrokenNode.ts"
+import { scenarios } from "../testbed/wrong/scenarios.ts"
 import { summary } from "./Summary.ts"
 
 /** Returns the options of each run in turn, and learns the states that each run reached. */

@@ -2,7 +2,7 @@
 import { fileURLToPath } from "node:url"
 import { Config, Effect, Option, String } from "effect"
 import { ChildProcess, ChildProcessSpawner } from "effect/process"
-import { systemNode } from "../../test/support/cli/systemNode.ts"
+import { systemNode } from "../../testbed/systemNode.ts"
 
 export interface Subject {
   readonly name: string

@@ -23,7 +23,7 @@ const changedSince = (built: string): string | undefined => {
   }
   const builtAt = statSync(built).mtimeMs
   const workbench = readdirSync(join(root, "workbench"), { withFileTypes: true })
-    .filter((entry) => entry.isDirectory() && !["bench", "docs", "test"].includes(entry.name))
+    .filter((entry) => entry.isDirectory() && !["bench", "docs", "test", "testbed"].includes(entry.name))
     .map(({ name }) => join("workbench", name))
   return ["src", ...workbench]
     .flatMap((folder) =>

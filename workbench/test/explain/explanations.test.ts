@@ -7,8 +7,8 @@ import * as InProcessTest from "../../run/InProcessTest.ts"
 import * as TestOptions from "../../run/TestOptions.ts"
 import { judge } from "../../run/TestResult.ts"
 import { type WorkloadName, workloads } from "../../workloads/Workloads.ts"
-import * as Broadcast from "../nodes/reference/broadcast.ts"
-import * as Kafka from "../nodes/reference/kafka.ts"
+import * as Broadcast from "../../testbed/reference/broadcast.ts"
+import * as Kafka from "../../testbed/reference/kafka.ts"
 
 /** The explanations of all anomalies of a run whose only fault is that a node loses its memory. */
 const explain = Effect.fnUntraced(function* (

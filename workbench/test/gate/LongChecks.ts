@@ -35,7 +35,12 @@ const sources: { readonly [check: string]: ReadonlyArray<string> } = {
   "workbench/test/action.": [...packaging, "action.yml"],
   "workbench/test/exports/": packaging,
   "workbench/test/nix/run.sh": [...packaging, "flake.lock", "flake.nix", "nix/", "workbench/test/nix/"],
-  "workbench/test/nodes/": ["workbench/checkers/", "workbench/test/nodes/", "workbench/workloads/"]
+  "workbench/test/nodes/": [
+    "workbench/checkers/",
+    "workbench/test/nodes/",
+    "workbench/testbed/",
+    "workbench/workloads/"
+  ]
 }
 
 const sourcesOf = (check: string): ReadonlyArray<string> => [

@@ -10,7 +10,7 @@ import * as NatsNode from "../../nats/NatsNode.ts"
 import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import * as TestOptions from "../../run/TestOptions.ts"
 import { judge } from "../../run/TestResult.ts"
-import { kafka } from "../nodes/wrong/layers/kafka.ts"
+import { kafka } from "../../testbed/wrong/kafka.ts"
 import * as NatsServer from "../support/nats/NatsServer.ts"
 
 const cluster = ClusterName.make("test")

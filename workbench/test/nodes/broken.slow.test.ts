@@ -5,8 +5,8 @@ import * as InProcessTest from "../../run/InProcessTest.ts"
 import * as TestOptions from "../../run/TestOptions.ts"
 import { judge } from "../../run/TestResult.ts"
 import { workloads } from "../../workloads/Workloads.ts"
-import type { BrokenNode, Trial } from "./wrong/layers/BrokenNode.ts"
-import { scenarios } from "./wrong/layers/scenarios.ts"
+import type { BrokenNode, Trial } from "../../testbed/wrong/BrokenNode.ts"
+import { scenarios } from "../../testbed/wrong/scenarios.ts"
 
 /** A bug that shows in none of this many runs counts as not found. */
 const seedLimit = 20

@@ -15,7 +15,7 @@ import * as TestOptions from "../../run/TestOptions.ts"
 import { notStarted, type Progress } from "../../run/TestProgram.ts"
 import { judge } from "../../run/TestResult.ts"
 import { workloads } from "../../workloads/Workloads.ts"
-import * as broadcastNode from "../nodes/reference/broadcast.ts"
+import * as broadcastNode from "../../testbed/reference/broadcast.ts"
 import { run, seconds } from "../support/run/testRuns.ts"
 
 const { broadcast, echo } = workloads

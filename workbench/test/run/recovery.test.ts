@@ -5,7 +5,7 @@ import { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Journal } from "../../record/Journal.ts"
 import { isWaiting } from "../../record/Trace.ts"
 import { workloads } from "../../workloads/Workloads.ts"
-import * as broadcastNode from "../nodes/reference/broadcast.ts"
+import * as broadcastNode from "../../testbed/reference/broadcast.ts"
 import { run } from "../support/run/testRuns.ts"
 
 const quiet = { nodeCount: 3, timeLimit: "2 seconds", recovery: "10 seconds", silence: "1 second" } as const

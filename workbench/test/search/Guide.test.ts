@@ -7,7 +7,7 @@ import * as TestOptions from "../../run/TestOptions.ts"
 import * as Guide from "../../search/Guide.ts"
 import { reached } from "../../search/Guide.ts"
 import { workloads } from "../../workloads/Workloads.ts"
-import * as Broadcast from "../nodes/reference/broadcast.ts"
+import * as Broadcast from "../../testbed/reference/broadcast.ts"
 
 const options = TestOptions.make({
   nodeCount: 3,

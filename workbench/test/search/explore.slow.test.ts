@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import * as TestOptions from "../../run/TestOptions.ts"
-import { bugs } from "../nodes/wrong/layers/mishandlesLateNumbers.ts"
+import { bugs } from "../../testbed/wrong/mishandlesLateNumbers.ts"
 import { lost } from "../support/search/runs.ts"
 
 describe("a thousand random seeds", () => {

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { challenge3b } from "../../../src/challenges/3-broadcast/challenge.ts"
-import { bugs } from "../nodes/wrong/layers/mishandlesLateNumbers.ts"
-import { layer as racyBroadcast } from "../nodes/wrong/layers/writesWithoutCas.ts"
+import { bugs } from "../../testbed/wrong/mishandlesLateNumbers.ts"
+import { layer as racyBroadcast } from "../../testbed/wrong/writesWithoutCas.ts"
 import { explore, lost, values } from "../support/search/runs.ts"
 
 const { flood, replicated } = challenge3b.strategies

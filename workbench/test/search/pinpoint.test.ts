@@ -16,8 +16,8 @@ import * as Draw from "../../world/time/Draw.ts"
 import * as Seeds from "../../world/time/Seeds.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 import { sweep } from "../support/sweep.ts"
-import { bugs, causesOf } from "../nodes/wrong/timing/bugs.ts"
-import { firstFailure } from "../support/search/pinpoint/firstFailure.ts"
+import { bugs, causesOf } from "../../testbed/timing/bugs.ts"
+import { firstFailure } from "../../testbed/timing/firstFailure.ts"
 
 const times = Array.from({ length: 3000 }, (_, index) => index * 1e7)
 

@@ -8,9 +8,9 @@ import { workloads } from "../../workloads/Workloads.ts"
 import { challenge2 } from "../../../src/challenges/2-unique-ids/challenge.ts"
 import { challenge5b } from "../../../src/challenges/5-log/challenge.ts"
 import { challenge6c } from "../../../src/challenges/6-transactions/challenge.ts"
-import { layer as lists } from "../nodes/reference/lists.ts"
+import { layer as lists } from "../../testbed/reference/lists.ts"
 import { seconds } from "../support/run/testRuns.ts"
-import { bugs } from "../nodes/wrong/layers/mishandlesLateNumbers.ts"
+import { bugs } from "../../testbed/wrong/mishandlesLateNumbers.ts"
 import { lost } from "../support/search/runs.ts"
 
 describe("random priorities", () => {

@@ -3,7 +3,7 @@ import { assert } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import { ending, runWith } from "../../support/Sources.ts"
 import { Bundle, describeProgram } from "../../support/cli/Bundle.ts"
-import { go } from "../../support/cli/Toolchains.ts"
+import { go } from "../../../testbed/Toolchains.ts"
 
 /** Runs `glomers test` on a program in a new folder. */
 const test = Effect.fnUntraced(function* (file: string, source: string, ...args: ReadonlyArray<string>) {

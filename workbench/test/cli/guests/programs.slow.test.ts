@@ -11,7 +11,7 @@ import { browserPath, open } from "../../support/pages/Browser.ts"
 import { fixture } from "../../support/pages/programs.ts"
 import { Bundle, describeProgram } from "../../support/cli/Bundle.ts"
 import { temporaryDirectory } from "../../support/cli/Printed.ts"
-import { buildGo, buildRust, go, rust } from "../../support/cli/Toolchains.ts"
+import { buildGo, buildRust, go, rust } from "../../../testbed/Toolchains.ts"
 import { programNamed } from "../../support/nodes/programs.ts"
 
 const root = join(import.meta.dirname, "../../../..")

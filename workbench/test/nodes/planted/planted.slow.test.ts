@@ -1,5 +1,5 @@
 import { describe } from "@effect/vitest"
-import { bugs } from "../wrong/layers/planted.ts"
-import { findAll } from "../../support/nodes/planted/run.ts"
+import { bugs } from "../../../testbed/wrong/planted.ts"
+import { findAll } from "../../../testbed/planted/run.ts"
 
 describe("planted bugs", () => findAll(bugs.filter(({ isQuick }) => isQuick !== true)))

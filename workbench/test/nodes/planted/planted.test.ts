@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Schema } from "effect"
 import { Counter } from "../../../../src/protocol/WorkloadCalls.ts"
 import { LinKv } from "../../../../src/services/kv/Kv.ts"
-import { bugs } from "../wrong/layers/planted.ts"
-import { findAll, planOf, problems, rightNode } from "../../support/nodes/planted/run.ts"
+import { bugs } from "../../../testbed/wrong/planted.ts"
+import { findAll, planOf, problems, rightNode } from "../../../testbed/planted/run.ts"
 
 describe("planted bugs", () => findAll(bugs.filter(({ isQuick }) => isQuick === true)))
 

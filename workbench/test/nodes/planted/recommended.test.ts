@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { recommended } from "../../support/nodes/planted/recommended.ts"
-import { planOf, problems, rightNode, withSeed } from "../../support/nodes/planted/run.ts"
+import { recommended } from "../../../testbed/planted/recommended.ts"
+import { planOf, problems, rightNode, withSeed } from "../../../testbed/planted/run.ts"
 
 describe("the commands that the docs recommend", () => {
   const withoutSeeds = recommended.map((flags) => flags.replace(/ --seeds \S+$/, ""))

@@ -4,7 +4,7 @@ import { challenge3b } from "../../../../src/challenges/3-broadcast/challenge.ts
 import * as InProcessTest from "../../../run/InProcessTest.ts"
 import * as ChosenOrder from "../../../search/shrink/FixedChoices.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
-import { bugs } from "../../nodes/wrong/layers/mishandlesLateNumbers.ts"
+import { bugs } from "../../../testbed/wrong/mishandlesLateNumbers.ts"
 import { explore, lost, values } from "../../support/search/runs.ts"
 
 const { flood } = challenge3b.strategies

@@ -7,7 +7,7 @@ import * as Intervention from "../../../world/faults/Intervention.ts"
 import { defaults } from "../../../run/TestOptions.ts"
 import { CpuTime } from "../../../world/time/CpuTime.ts"
 import { startSearch } from "../../../search/shrink/Shrink.ts"
-import { scenarios } from "../../nodes/wrong/layers/scenarios.ts"
+import { scenarios } from "../../../testbed/wrong/scenarios.ts"
 import { shrink } from "../../support/search/shrink/firstFailure.ts"
 
 const planted = (workload: string, bug: string) => {

@@ -7,7 +7,7 @@ import { delimiter, dirname, join } from "node:path"
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Context, Effect, FileSystem, Layer, type Scope } from "effect"
 import { Bundle } from "../cli/Bundle.ts"
-import { go } from "../cli/Toolchains.ts"
+import { go } from "../../../testbed/Toolchains.ts"
 
 /** The root of the repository. */
 export const root = join(import.meta.dirname, "../../../..")

@@ -10,7 +10,7 @@ import { faults } from "../../../world/disk/SimulatedDisk.ts"
 import type { ProgramFile } from "../../../world/guests/ProgramFile.ts"
 import type { NodeFailed } from "../../../world/hosts/NodeHost.ts"
 import * as Simulation from "../../../run/Simulation.ts"
-import * as Toolchains from "../../support/cli/Toolchains.ts"
+import * as Toolchains from "../../../testbed/Toolchains.ts"
 
 const Add = Rpc.make("add", { request: { element: Schema.Finite }, reply: {} })
 const Read = Rpc.make("read", { reply: { value: Schema.Array(Schema.Finite) } })

@@ -5,7 +5,7 @@ import { type Language, languageNames, languages } from "../../../../cli/templat
 import { hasLockStep } from "../../../support/world/guests/lockstep/probes.ts"
 import { Bundle, describeProgram } from "../../../support/cli/Bundle.ts"
 import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
-import { buildRust, go, goEnvironment as env, rust } from "../../../support/cli/Toolchains.ts"
+import { buildRust, go, goEnvironment as env, rust } from "../../../../testbed/Toolchains.ts"
 
 const sh = (command: string, cwd?: string) => spawnSync("sh", ["-c", command], { cwd, env, encoding: "utf8" })
 

@@ -1,7 +1,7 @@
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, layer } from "@effect/vitest"
 import { Array, Effect, Fiber, FileSystem, Schedule } from "effect"
-import { systemNode } from "../../../support/cli/systemNode.ts"
+import { systemNode } from "../../../../testbed/systemNode.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { echoes, init, line, run, start } from "../../../support/cli/Process.ts"
 

@@ -5,7 +5,7 @@ import * as TestOptions from "../../../../run/TestOptions.ts"
 import { judge } from "../../../../run/TestResult.ts"
 import * as Shrink from "../../../../search/shrink/Shrink.ts"
 import { workloads } from "../../../../workloads/Workloads.ts"
-import type { BrokenNode, Trial } from "../../../nodes/wrong/layers/BrokenNode.ts"
+import type { BrokenNode, Trial } from "../../../../testbed/wrong/BrokenNode.ts"
 
 /** Shrinks the first run that shows the bug. */
 export const shrink = Effect.fnUntraced(function* (
