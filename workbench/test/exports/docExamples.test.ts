@@ -13,8 +13,8 @@ const examplesIn = (file: string) => {
   }))
 }
 
-/** Whether the code uses a name, other than as the name of a file. */
-const has = (name: string, code: string): boolean => new RegExp(`\\b${name}\\b(?!\\.ts)`).test(code)
+/** Whether the code uses a name, other than as a member or as the name of a file. */
+const has = (name: string, code: string): boolean => new RegExp(`(?<!\\w\\.)\\b${name}\\b(?!\\.ts)`).test(code)
 
 /** An example as a test: it runs in a node, unless it defines a test itself. */
 const testOf = ({ code, name }: ReturnType<typeof examplesIn>[number]): string => {
