@@ -28,7 +28,10 @@ export const guaranteesText = (challenges: ReadonlyArray<Challenge>): string => 
     ? Object.entries(columns).filter(([, cell]) => entries.some(({ strategy }) => cell(strategy) !== "nothing"))
     : Object.entries({ "A request needs": columns["A write needs"] })
   const rows = grouped((strategy) => [shown.map(([, cell]) => cell(strategy)).join(" | ")])
-  const exceptions = grouped((strategy) => (strategy.exceptions ?? []).map(excepted))
+  const exceptions = grouped(({ exceptions: own = [], start }) => [
+    ...(start ? [ofStart(start)] : []),
+    ...own.map(excepted)
+  ])
   return [
     `<!-- prettier-ignore -->\n${table(["Strategies", ...shown.map(([title]) => title)], rows)}`,
     ...(exceptions.length > 0 ? [exceptions.map((parts) => `- ${parts.join(": ")}`).join("\n")] : [])
@@ -40,14 +43,14 @@ const columns = {
     survivesCrash ? "not needed" : levels.includes("replicated") ? "all" : levels.map(code).join(", "),
   "A read needs": ({ needs }: Strategy) => all(needs.read),
   "A write needs": ({ needs }: Strategy) => all(needs.write),
-  "A start needs": ({ start }: Strategy) => (start === undefined ? "nothing" : ofStart(start)),
   "Age of a read": ({ readAge: { seconds, through } }: Strategy) =>
     seconds === Infinity ? "any" : `${seconds} s${through.length > 0 ? `, through ${all(through)}` : ""}`
 }
 
 const ofStart = ({ before, needs, unlessJournal }: NonNullable<Strategy["start"]>): string => {
   const requests = either(before.map((name) => (name === "read" || name === "write" ? `a ${name}` : code(name))))
-  return `${all(needs)}, before ${requests}${unlessJournal ? ", unless the disk has the node's earlier writes" : ""}`
+  const unless = unlessJournal ? ", unless its disk has its earlier writes" : ""
+  return `After its start, a node has to reach ${all(needs)} before it answers ${requests}${unless}.`
 }
 
 const excepted = ({ consequence, faults: some, onlyAt, onlyWith, waives }: Exception): string => {
