@@ -93,7 +93,7 @@ export const nodes = {
   },
   "unmatched-reply": {
     headline: "A reply matches no request.",
-    meaning: "A node sent a client a message whose in_reply_to is not the id of a request. Clients ignore it.",
+    meaning: "A node sent a client or a store a reply that answers none of its requests. Both ignore such a reply.",
     sentence: ({ problem }: { node: string; problem: string }) => problem
   },
   "repeated-init-reply": {

@@ -165,3 +165,14 @@ describe("a second answer to init", () => {
     assert.deepStrictEqual(warningsOf([init("c0"), answer("c0"), init("c1"), answer("c1"), ...read]), [])
   })
 })
+
+describe("a node that answers the replies of a store", () => {
+  it.effect("is valid, with a warning", () =>
+    Effect.gen(function* () {
+      const settings = { workload: "g-counter", nodeCount: 1, rate: 10, timeLimit: "2 seconds" } as const
+      const { result } = yield* JudgedTest.run({ program: programNamed("answers-replies") }, settings)
+      assert.deepStrictEqual([result.valid, result.warnings.map(({ name }) => name)], [true, ["unmatched-reply"]])
+      assert.match(`${result.warnings[0]!.message}`, /^n0 answers replies: it sent lin-kv {"type":"error","code":10}/)
+    })
+  )
+})

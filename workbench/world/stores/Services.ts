@@ -4,7 +4,7 @@
  * After `maelstrom.service`. Each service is a state machine behind a consistency model, which decides which of the
  * machine's states a client sees. As in Maelstrom, requests are not checked: a missing field is null, and a request
  * without `msg_id` gets a reply whose `in_reply_to` is null. Only requests of unknown type differ: Maelstrom's
- * service throws an exception and never replies, whereas this service replies with an error.
+ * service throws an exception and never replies, whereas this service replies with an error. Both ignore a reply.
  */
 import { HashMap, Option, Predicate, type Random, Record, type Schema } from "effect"
 import type { Body } from "../../../src/protocol/Message.ts"
@@ -48,6 +48,9 @@ export const attach = (
     network.attach(NodeId.make(name), (request) => {
       const { body, dest, src } = request
       const isKnown = types.includes(body.type)
+      if (!isKnown && isReply(body)) {
+        return
+      }
       // A write that takes place in the past changes nothing, and is left out of the log.
       let isApplied = isKnown
       const answer = isKnown
@@ -64,6 +67,12 @@ export const attach = (
   }
   return accesses
 }
+
+/**
+ * Whether a message that a service does not know is a reply. The messages of a service have no id, so a node's reply to
+ * one of them often lacks `in_reply_to`, or has null or 0 there.
+ */
+export const isReply = ({ in_reply_to, type }: Body): boolean => Boolean(in_reply_to) || /^error$|_ok$/.test(type)
 
 const notSupported = (name: ServiceName, body: Body, types: ReadonlyArray<string>): Answer => {
   // A node may send anything, even a body without a type.

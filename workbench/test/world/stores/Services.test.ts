@@ -94,6 +94,15 @@ describe("Services", () => {
     assert.deepInclude(call("lin-kv", { type: "nonsense", msg_id: null })[0]!, { code: 10, in_reply_to: null })
   })
 
+  it("ignore a reply, but answer a request that has the field in_reply_to", () => {
+    const call = cluster()
+    for (const reply of [{ type: "error", code: 10 }, { type: "read_ok_ok" }, { type: "what", in_reply_to: 1 }]) {
+      assert.isEmpty(call("lin-kv", { ...reply, msg_id: 1 }))
+    }
+    assert.deepInclude(call("lin-tso", { type: "ts", msg_id: 2, in_reply_to: 1 })[0]!, { ts: 0 })
+    assert.deepInclude(call("lin-tso", { type: "what", msg_id: 3, in_reply_to: 0 })[0]!, { code: 10 })
+  })
+
   it("answer an unknown request with an error, and keep running", () => {
     const call = cluster()
     assert.deepStrictEqual(call("lin-tso", { type: "read", key: "x", msg_id: 1 }), [
