@@ -1,12 +1,13 @@
 /** Notices nodes that send messages without end while their test is running, and tells them from nodes that poll. */
 import { Data, Effect } from "effect"
 import { isTimedOut } from "../checkers/Silences.ts"
-import { maxOf } from "../data/Extremes.ts"
+import { maxOf, minOf } from "../data/Extremes.ts"
 import { firstWhere } from "../data/Sorted.ts"
 import * as FaultsInForce from "../record/FaultsInForce.ts"
 import { type History, isClientOperation } from "../record/History.ts"
 import type { Journal, JournalEntry } from "../record/Journal.ts"
 import { contentOf, isBetweenServers, isRequest, isShort } from "../record/Trace.ts"
+import * as frozenLoops from "./frozenLoops.ts"
 
 /** About `messages` were sent within a second. If they kept a client waiting, `stalled` has the seconds. */
 export class Flood extends Data.TaggedError("Flood")<{ readonly messages: number; readonly stalled?: number }> {}
@@ -32,7 +33,8 @@ export interface Guarded {
 /**
  * Stops a simulated test that has too many messages within a period. Without latency, simulated time may never advance.
  * With latencies, the messages may multiply at each hop. The limit is far above the traffic of correct nodes, even if
- * each node keeps sending all values to all others.
+ * each node keeps sending all values to all others. So it grows with the operations. Messages that keep causing each
+ * other while time stands still are stopped at the limit for no operations, see `frozenLoops`.
  *
  * Nodes that poll, as for a lock, may be waiting for something that only needs time to pass. So their test is paced
  * instead, and from then on {@link pacedGuard} decides.
@@ -41,13 +43,16 @@ export const guard = (test: Guarded): ((now: Counts) => Effect.Effect<void, Floo
   const { journal, nodes, pace, periods } = test
   const zero = { seconds: 0, operations: 0, messages: 0 }
   const counters = periods.map((seconds) => ({ minimum: 50_000 * seconds, since: counter(seconds, zero) }))
+  const chains = frozenLoops.follow(journal)
+  const maxInLoops = Math.max(minOf(counters.map(({ minimum }) => minimum)), limitAt(zero, nodes.length))
   let paced: ReturnType<typeof pacedGuard> | undefined
   const check = (now: Counts): Flood | undefined => {
     const [messages] = counters
       .map(({ minimum, since }) => ({ minimum, count: since(now).messages }))
       .flatMap(({ count, minimum }) => (count > Math.max(minimum, limitAt(now, nodes.length)) ? count : []))
     const isFrozen =
-      journal.length > 2 * sampled && journal.at(-1)!.timeNanos - journal.at(-2 * sampled)!.timeNanos < 1e6
+      journal.length > 2 * sampled &&
+      journal.at(-1)!.timeNanos - journal.at(-2 * sampled)!.timeNanos < frozenLoops.instantNanos
     const polls = messages !== undefined || isFrozen ? pollsIn(journal.slice(-sampled)) : []
     // Within the limit, a node that reads many keys in turn is left alone.
     if (polls.length > 0 && (messages !== undefined || 10 * new Set(polls).size <= polls.length)) {
@@ -55,7 +60,12 @@ export const guard = (test: Guarded): ((now: Counts) => Effect.Effect<void, Floo
       paced = pacedGuard(test)
       return undefined
     }
-    return messages === undefined ? undefined : new Flood({ messages })
+    if (messages !== undefined) {
+      return new Flood({ messages })
+    }
+    const { longest, repeated } = isFrozen ? chains() : { longest: 0, repeated: 0 }
+    const looping = Math.max(repeated, longest > perOperation * now.operations ? longest : 0)
+    return looping > maxInLoops ? new Flood({ messages: looping }) : undefined
   }
   return (now) => {
     const flood = (paced ?? check)(now)
@@ -74,6 +84,9 @@ const limitAt = ({ operations }: Counts, nodeCount: number): number => {
   const pairs = nodeCount ** 2
   return Math.min(100 * pairs * (1 + operations), Math.max(1_000_000, 1000 * pairs))
 }
+
+/** The length of a chain of different messages that one operation explains, as when values are sent one by one. */
+const perOperation = 10
 
 /** The number of entries at the end of the journal in which polls are looked for. */
 const sampled = 4000

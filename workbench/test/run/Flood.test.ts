@@ -49,6 +49,16 @@ describe("a flood", () => {
     })
   )
 
+  it.effect.each(["equal", "clock"])("is stopped as soon if a thousand operations have preceded it: %s", (way) =>
+    Effect.gen(function* () {
+      const settings = { workload: "echo", nodeCount: 2, rate: 1000, timeLimit: "2 seconds" } as const
+      const { record } = yield* JudgedTest.run({ program: programNamed("refuses-refusals"), args: [way] }, settings)
+      assert.strictEqual(record.stopped?.name, "endless-messages")
+      assert.isAbove(record.history.length / 2, 900)
+      assert.isBelow(record.journal.filter(isBetweenServers).length / 2, 15_000)
+    })
+  )
+
   it.effect("is counted by the messages that servers sent, whether or not they have arrived", () =>
     Effect.gen(function* () {
       const program = programNamed("doubles-messages")
@@ -65,7 +75,7 @@ describe("nodes that poll without a pause", () => {
   it.effect.each([
     { way: "store", settings: {} },
     { way: "store", settings: { network: "ideal" } },
-    { way: "store", settings: { changePoints: [] } },
+    { way: "store", settings: { changePoints: 0 } },
     { way: "peer", settings: {} },
     { way: "total", settings: {} }
   ] as const)("are valid if they make progress: $way, $settings", ({ settings, way }) =>
