@@ -4,7 +4,8 @@ import { found } from "../checkers/findings/Finding.ts"
 import * as Silences from "../checkers/Silences.ts"
 import { isClientOperation, nodeName } from "../record/History.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
-import { isException } from "../data/Exceptions.ts"
+import { truncate } from "../data/DisplayText.ts"
+import { fatalToThread, isException } from "../data/Exceptions.ts"
 import type { TestOptions } from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
 import { judgeBy, type Options, type TestResult } from "./TestResult.ts"
@@ -35,6 +36,8 @@ export function* explaining(
     run
   )
   const logs = new Map(Object.entries(record.storedLogs ?? record.logs))
+  // The error of a node that failed has its exception already.
+  const deaths = result.valid || record.stopped?.name === "node-failed" ? [] : deadThread(logs)
 
   /** A handler that throws leaves its request unanswered, and only stderr shows why. Each log is shown once. */
   const withLog = (evidence: Evidence.Evidence): Evidence.Evidence => {
@@ -60,10 +63,19 @@ export function* explaining(
     result,
     warnings: (yield* Evidence.selecting(result.warnings, run)).map(withLog),
     anomalies,
-    remarks: Silences.remarks(record, options),
+    remarks: [...Silences.remarks(record, options), ...deaths],
     ...(traffic !== undefined && { traffic })
   }
 }
+
+/** A remark on the first node that lost a thread. A log has no times, so the exception is not called a cause. */
+const deadThread = (logs: ReadonlyMap<string, ReadonlyArray<string>>): ReadonlyArray<string> =>
+  [...logs]
+    .flatMap(([node, log]) => {
+      const exception = fatalToThread(log)
+      return exception === undefined ? [] : `A thread or a task died. ${node} logged: ${truncate(exception, 400)}`
+    })
+    .slice(0, 1)
 
 /**
  * The last error of a log, and then the nearest frames of its stack trace, which Python prints before the error. Many

@@ -79,15 +79,17 @@ const problemWith = (line: string): string => {
     return "a message with colour codes on stdout"
   }
   if (holdsSeveral(line)) {
-    return "several messages in one line on stdout, where a newline has to end each"
+    return `several messages in one line on stdout, where a newline has to end each (${ofThreads})`
   }
   if (/^\s*\{(?:.*[,{[])?\s*$/.test(line)) {
     return "only the beginning of a message in a line on stdout, where each message has to be on one line"
   }
   return /^\s*\{+"/.test(line)
-    ? "a line on stdout that begins like a message but is not JSON (do two threads write at once?)"
+    ? `a line on stdout that begins like a message but is not JSON (${ofThreads})`
     : "a line on stdout that is not JSON (what is meant for people belongs on stderr)"
 }
+
+const ofThreads = "do two threads write at once? Then use a lock, or a single write for a message and its newline"
 
 const holdsSeveral = (line: string): boolean => {
   const end = line.search(/\}\s*\{/) + 1

@@ -25,6 +25,18 @@ describeProgram("glomers test", (it) => {
     })
   )
 
+  it.effect("names an exception that killed a thread in the report of each seed", () =>
+    Effect.gen(function* () {
+      const flags = "--simulated --rate 10 --time-limit 2 --seeds 1..2".split(" ")
+      const bin = programNamed("loses-its-thread")
+      const test = yield* start(["test", "4", "--bin", bin, ...flags, "--out", yield* temporaryDirectory])
+      assert.lengthOf(
+        (yield* test.output).match(/n0 logged: node.py:14: IndexError: list index out of range/g) ?? [],
+        2
+      )
+    })
+  )
+
   it.effect("prints the verdict and the anomaly before it shrinks a run", () =>
     Effect.gen(function* () {
       const flags = "--strategy flood --nemesis partition --time-limit 2".split(" ")

@@ -112,6 +112,7 @@ describe("ProcessOutput", () => {
     const message = '{"src":"n0","dest":"c1","body":{"type":"hello"}}'
     for (const line of [message + message, `${message} ${message}`]) {
       assert.match(Result.getOrThrow(Result.flip(decode(line))), /^printed several messages in one line on stdout, /)
+      assert.match(Result.getOrThrow(Result.flip(decode(line))), /two threads write at once\?.* lock.* single write/)
     }
     assert.match(Result.getOrThrow(Result.flip(decode(`{"a"}{${message}`))), /is not JSON/)
   })
