@@ -6,6 +6,7 @@ import type { Call } from "../record/History.ts"
 import { arrival } from "../record/Replies.ts"
 import { isBetweenServers, isRequest } from "../record/Trace.ts"
 import { isOfMessage } from "../world/faults/Intervention.ts"
+import * as Candidates from "./Candidates.ts"
 import { endOf, index, type Reason, type Run, sentDuring, sentOf, type Setting } from "./IndexedRun.ts"
 import * as Proof from "./Proof.ts"
 import * as StoppedTimer from "./StoppedTimer.ts"
@@ -18,11 +19,14 @@ import * as Traffic from "./Traffic.ts"
  */
 export const clearest = (run: Run, all: ReadonlyArray<Anomaly>): Anomaly => {
   const alike = all.every(isUntested) ? all : all.filter((anomaly) => !isUntested(anomaly))
-  const fewest = minOf(alike.map(({ operations }) => operations.length))
-  const smallest = alike.filter(({ operations }) => operations.length === fewest).slice(0, 5)
+  const fewest = minOf(alike.map(sizeOf))
+  const smallest = alike.filter((anomaly) => sizeOf(anomaly) === fewest).slice(0, 5)
   const isFresh = (anomaly: Anomaly) => Stores.staleReadsIn(run, Proof.make(run, anomaly, true)).length === 0
   return (smallest.length > 1 ? smallest.find(isFresh) : undefined) ?? smallest[0]!
 }
+
+/** The size of a proof. An anomaly without operations shows the least, and is usually a consequence of the others. */
+export const sizeOf = ({ operations }: Anomaly): number => operations.length || Number.MAX_SAFE_INTEGER
 
 /** Whether the anomalies of another run have the same cause. A lost update and a stale read are different bugs. */
 export const isKept = ({ cause }: Anomaly, alike: ReadonlyArray<Anomaly>, setting: Setting): boolean => {
@@ -31,34 +35,50 @@ export const isKept = ({ cause }: Anomaly, alike: ReadonlyArray<Anomaly>, settin
   }
   const run = index(setting)
   const anomaly = clearest(run, alike)
-  const reason = Stores.reasonFor(run, anomaly, Proof.make(run, anomaly, true))
+  const reason = find(run, anomaly, Proof.make(run, anomaly, true))
   return reason?.cause.kind === cause.kind && reason.isObserved !== true
 }
 
+/**
+ * Finds the first of an anomaly's `Candidates` that the run proves, or else the first that it only observed. Nothing
+ * that happened after the wrong answer counts.
+ */
 export const find = (run: Run, anomaly: Anomaly, proof: Proof.Proof): Reason | undefined => {
-  const { finding } = anomaly
-  switch (finding?.kind) {
-    case "endless-messages":
-      return Traffic.repetition(run)
-    case "too-many-messages":
-      return Traffic.commonest(run)
-    case "too-slow":
-      return Traffic.slowRoute(run)
+  let observed: Reason | undefined
+  for (const name of Candidates.of(anomaly).causes) {
+    const reason = searches[name](run, anomaly, proof)
+    if (reason?.messages.every(proof.isInTime) === true) {
+      if (reason.isObserved !== true) {
+        return reason
+      }
+      observed ??= reason
+    }
   }
-  // A node without its background work also reads stale values, and loses writes.
-  const stopped = StoppedTimer.find(run, proof)
-  if (stopped !== undefined) {
-    return stopped
+  return observed
+}
+
+type Search = (run: Run, anomaly: Anomaly, proof: Proof.Proof) => Reason | undefined
+
+/** A search for the reason why the first failed operation of a proof failed. */
+const ofFailed =
+  (search: (run: Run, failed: Call) => Reason | undefined): Search =>
+  (run, _anomaly, proof) => {
+    const failed = proof.calls.find(({ completion }) => completion?.type !== "ok")
+    return failed && search(run, failed)
   }
-  const failed = proof.calls.find((call) => call.completion?.type !== "ok" && !Proof.isConjectured(finding, call))
-  if (failed !== undefined) {
-    const futile = finding?.kind === "never-succeeded" ? proof.calls : []
-    return silence(run, run.nodeOf(failed)) ?? lateReply(run, failed) ?? failedHandler(run, futile)
-  }
-  // A node that has stopped answering may never have passed a write on.
-  const [silent] = proof.changing.flatMap((write) => silence(run, run.nodeOf(write)) ?? [])
-  // The stores may have nothing to do with the anomaly of a custom workload, whose meaning is unknown.
-  return silent ?? (finding && Stores.reasonFor(run, anomaly, proof))
+
+const searches: Record<Candidates.Search, Search> = {
+  repetition: Traffic.repetition,
+  commonest: Traffic.commonest,
+  slowRoute: Traffic.slowRoute,
+  stoppedTimer: (run, _anomaly, proof) => StoppedTimer.find(run, proof),
+  silentNode: ofFailed((run, failed) => silence(run, run.nodeOf(failed))),
+  lateReply: ofFailed((run, failed) => lateReply(run, failed)),
+  failedHandler: (run, _anomaly, { calls }) => failedHandler(run, calls),
+  silentWriter: (run, _anomaly, { changing, isInTime }) =>
+    changing.flatMap((write) => silence(run, run.nodeOf(write)) ?? []).find(({ messages }) => messages.every(isInTime)),
+  staleRead: Stores.findStaleRead,
+  overwrite: Stores.findOverwrite
 }
 
 /** Finds the reply to an operation, if that reply was sent after the client had timed out. */

@@ -37,6 +37,7 @@ export const find = (run: Run, { proof, repeated, trails }: Subject, rows: Reado
   const asked = rows
     .flatMap(ownEvents)
     .flatMap(({ isArrival, traced }) => (isArrival && isClient(traced!.message.src) ? traced! : []))
+    .filter(proof.isInTime)
   const twice = repeated.slice(1).map((again): Fact => {
     const text = `${again.message.dest} received the same request from ${again.message.src} twice (${steps(repeated.map(context.rowOf))}).`
     return {

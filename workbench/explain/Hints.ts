@@ -4,6 +4,7 @@ import type { Condition, Questions } from "../checkers/findings/Description.ts"
 import * as Finding from "../checkers/findings/Finding.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import type { Traced } from "../record/Trace.ts"
+import * as Candidates from "./Candidates.ts"
 import type { Fact } from "./Facts.ts"
 import type { Run } from "./IndexedRun.ts"
 import type { Proof } from "./Proof.ts"
@@ -45,14 +46,13 @@ export const find = (
     ordered: !all.some(({ name }) => name === "duplicate" || name === "inconsistent-offsets"),
     misplaced: finding?.kind === "garbage-record" && wasSent(run, finding.value)
   }
-  const { interleaved, ...ofFaults } = general
-  const fitting = [ofFaults, questions, { interleaved: interleaved! }].flatMap((some) =>
-    Object.entries(some).flatMap(([condition, hints]) => (holds[condition as Condition] ? [hints] : []))
-  )
+  const fitting = Candidates.of(anomaly)
+    .hints.flatMap((name) => Object.entries(name === "own" ? questions : { [name]: general[name]! }))
+    .flatMap(([condition, hints]) => (holds[condition as Condition] ? [hints] : []))
   return [cause ? Cause.questions(cause) : [], ...fitting].find(({ length }) => length > 0) ?? []
 }
 
-/** The hints for any anomaly. */
+/** The hints that anomalies of any workload can have, see `Candidates`. */
 export const general: Questions = {
   unread: [
     "What is on the disk at the moment of the crash, and does the node read all of it back when it starts?",

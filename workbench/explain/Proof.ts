@@ -2,6 +2,7 @@
 import { isMalformed } from "../checkers/Composite.ts"
 import * as Finding from "../checkers/findings/Finding.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
+import { maxOf } from "../data/Extremes.ts"
 import { same } from "../data/JsonValue.ts"
 import type { Call } from "../record/History.ts"
 import type { Traced } from "../record/Trace.ts"
@@ -26,6 +27,8 @@ export interface Proof {
   readonly wrong: ReadonlyArray<Traced>
   /** The last wrong reply. */
   readonly answer: Traced | undefined
+  /** Whether a message was sent early enough to explain the anomaly: not after the last blamed operation's end. */
+  readonly isInTime: (traced: Traced) => boolean
   /** The requests that arrived before `answer` was sent, and whose effect that reply may have had to show. */
   readonly writes: ReadonlyArray<Traced>
   /** For each request of a transaction, the transaction's number in the text: 1 for T1. */
@@ -66,6 +69,9 @@ export const make = (run: Run, anomaly: Anomaly, isProblem: boolean, named: Name
     requestsOf(call).findLast((each) => typeOf(each) === types?.at(-1)) ?? requestsOf(call).slice(-1)
   const wrong = inOrder(blamed.flatMap(wrongOf).map((each) => replyTo(each) ?? each))
   const answer = wrong.findLast((each) => run.nodes.includes(each.message.src))
+  // An operation without a reply goes wrong when its client gives up.
+  const timeouts = blamed.filter((call) => [wrongOf(call)].flat().every((each) => replyTo(each) === undefined))
+  const givenUp = blamed.length === 0 ? Infinity : maxOf(timeouts.map(endOf))
 
   const changing = calls.filter((call) => isWrite(run, call) && !isConjectured(anomaly.finding, call))
   // A counter's proof names no addition, but in a small run every addition is worth following.
@@ -90,6 +96,7 @@ export const make = (run: Run, anomaly: Anomaly, isProblem: boolean, named: Name
     requests: inOrder([...new Set([...calls.flatMap(requestsOf), ...unusable])]),
     wrong,
     answer,
+    isInTime: ({ position, sent }) => position <= (answer?.position ?? -1) || sent <= givenUp,
     writes: inOrder(writes ?? []),
     transactions: new Map(
       anomaly.finding?.transactions?.flatMap((entry, at) => {
@@ -112,7 +119,7 @@ const fewEntries = 20_000
 const maxNamed = 10
 
 /** Whether a call is a failed addition that would explain a total. It is shown, but nothing is concluded from it. */
-export const isConjectured = (finding: Anomaly["finding"], { completion }: Call): boolean =>
+const isConjectured = (finding: Anomaly["finding"], { completion }: Call): boolean =>
   (finding?.kind === "impossible-read" || finding?.kind === "final-read-unacceptable") &&
   (finding.failed?.some(({ entry }) => entry === completion?.index) ?? false)
 

@@ -3,6 +3,7 @@ import { Function, Predicate } from "effect"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { canonical, label, same as isSameJson } from "../data/JsonValue.ts"
 import { maxOf, minOf } from "../data/Extremes.ts"
+import { getOrInsert } from "../data/MultiMap.ts"
 import { firstWhere } from "../data/Sorted.ts"
 import type { Call } from "../record/History.ts"
 import { isClient } from "../record/isClient.ts"
@@ -16,35 +17,62 @@ import * as Relevance from "./Relevance.ts"
 import { changeOf, entryOf, shortText } from "./Values.ts"
 
 /**
- * Finds the cause of an anomaly in the stores. The first choice is a stale value that a node read during a wrong
- * operation, or kept reading before it. The second is a write that overwrote a write of the proof without having read
- * it. The proof of a counter names no write, so there any overwrite is considered, preferably of a client's write.
- *
- * Either is a cause only if the anomaly is about the missed values, see `Relevance`. Otherwise it `isObserved`.
+ * Finds a stale value that a node read during a wrong operation, or kept reading before it. It is a cause only if the
+ * anomaly is about the missed value, see `Relevance`. Otherwise it `isObserved`.
  */
-export const reasonFor = (run: Run, anomaly: Anomaly, proof: Proof): Reason | undefined => {
-  const { blamed, calls, changing } = proof
+export const findStaleRead = (run: Run, anomaly: Anomaly, proof: Proof): Reason | undefined => {
   const during = staleReadsIn(run, proof)
-  const reads = during.length > 0 ? during : blamed.flatMap((call) => stuckReadsBefore(run, call))
+  const reads = during.length > 0 ? during : proof.blamed.flatMap((call) => stuckReadsBefore(run, call))
   const missed = reads.map(({ last, value }) => ({ had: value, missed: last!.value }))
-  const stale = reads[Relevance.staleRead(anomaly, proof, missed)]
-  if (stale !== undefined) {
-    return staleRead(stale)
-  }
+  const relevant = reads[Relevance.staleRead(anomaly, proof, missed)]
+  return relevant === undefined ? reads[0] && { ...staleRead(reads[0]), isObserved: true } : staleRead(relevant)
+}
+
+/**
+ * Finds a write that overwrote a write of the proof without having read it. The proof of a counter names no write, so
+ * there any overwrite is considered, preferably of a client's write. Like a stale read, it may only be observed.
+ */
+export const findOverwrite = (run: Run, anomaly: Anomaly, proof: Proof): Reason | undefined => {
+  const { calls, changing, isInTime } = proof
   const begin = calls.every(run.isFinal) ? -Infinity : minOf(calls.map(({ invocation }) => invocation.time))
   const end = maxOf(calls.map(endOf))
   const related = accessesOf(run)
     .filter(({ answer, isRead, last }) => !isRead && last !== undefined && begin <= answer.sent && answer.sent <= end)
-    .filter(({ last }) => changing.length === 0 || isDuring(run, calls, last!.asked))
+    .filter(({ answer, last }) => isInTime(answer) && (changing.length === 0 || isDuring(run, calls, last!.asked)))
     .flatMap((write) => overwritesOf(run)(write) ?? [])
+    .filter(({ newer, reason }) => reason.cause.kind !== "blind-write" || !isRequested(run, newer))
   const isRelevant = Relevance.overwrite(run, anomaly, proof)
   const relevant = related.filter(({ basis, newer }) => isRelevant(basis?.value, newer.last!.value, newer.value))
   const changed = relevant.filter(({ newer }) => !same(newer.value, newer.last!.value))
   const writes = run.calls.filter((call) => isWrite(run, call))
   const overwrite = changed.find(({ newer }) => isDuring(run, writes, newer.last!.asked)) ?? changed[0] ?? relevant[0]
-  const observed = reads[0] === undefined ? related[0]?.reason : staleRead(reads[0])
-  return overwrite?.reason ?? (observed && { ...observed, isObserved: true })
+  return overwrite?.reason ?? (related[0] && { ...related[0].reason, isObserved: true })
 }
+
+/** Whether a client asked for this very write to a register, whatever the register held. Such a write loses nothing. */
+const isRequested = (run: Run, { asked, place, value }: Access): boolean => {
+  // A node may give the keys of its clients a prefix.
+  const calls = blindWritesOf(run).get(`${place.key.match(/\d+/g)} ${canonical(value)}`) ?? []
+  return isDuring(run, calls, asked)
+}
+
+/** The operations that write a register without having read it, by the key and the value. */
+const blindWritesOf = Function.memoize(({ calls }: Run): ReadonlyMap<string, ReadonlyArray<Call>> => {
+  const byWrite = new Map<string, Array<Call>>()
+  for (const call of calls) {
+    const { f, value } = call.invocation
+    const steps = (f === "txn" ? value : f === "write" ? [["w"].concat(value as never)] : []) as Array<Array<unknown>>
+    const read = new Set<unknown>()
+    for (const [kind, key, written] of steps) {
+      if (kind === "r") {
+        read.add(key)
+      } else if (kind === "w" && !read.has(key)) {
+        getOrInsert(byWrite, `${key} ${canonical(written)}`, () => []).push(call)
+      }
+    }
+  }
+  return byWrite
+})
 
 /**
  * The last reads of a node before a final operation, if they returned the same stale value as the reads before them. A

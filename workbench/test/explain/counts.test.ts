@@ -41,7 +41,8 @@ it("the open requests of a silent node include those that it passed over before 
   const late = call(0, { type: "read" }, null, { value: 0 }, null, { type: "info" }, () => ask("c2"))
   ask("c3")
   ask("c4")
-  const { cause } = explain({ kind: "never-succeeded", f: "read", count: 1 }, [late])
+  const last = call(1, { type: "read" }, null, { value: 0 }, null, { type: "info" })
+  const { cause } = explain({ kind: "never-succeeded", f: "read", count: 2 }, [late, last])
   assert.containSubset(cause, { kind: "silent-node", open: 3, src: "c2" })
 })
 

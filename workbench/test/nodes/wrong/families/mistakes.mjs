@@ -156,6 +156,16 @@ const mistakes = {
     generate: () => (++count % 2 === 0 ? { id: `${me.id} ${count}` } : { type: "error", code: 11 })
   },
   "executes-alone": { txn: ({ txn }) => ({ txn: execute(txn) }) },
+  "writes-through": {
+    txn: async ({ txn }) => {
+      for (const step of txn) {
+        const [f, key, value] = step
+        const reply = await call("lin-kv", f === "w" ? { type: "write", key, value } : { type: "read", key })
+        step[2] = value ?? reply.value ?? null
+      }
+      return { txn }
+    }
+  },
   "copies-without-versions": {
     txn: ({ txn }) => (tell({ type: "copy", writes: txn.filter(([f]) => f === "w") }), { txn: execute(txn) }),
     copy: ({ writes }) => void execute(writes)
