@@ -260,6 +260,10 @@ const flawIn = (text: string, expected: string): Misfit => {
   const before = text.slice(0, at).split("\n")
   const [, mark, next] = /^([,\]}])\s*(.)/.exec(text.slice(at)) ?? []
   const [rest = ""] = text.slice(at - Math.min(before.at(-1)!.length, shownBefore)).split("\n")
+  const [word] = /^[-+]?[a-z]+(?=\s*[,\]}])/i.exec(text.slice(at)) ?? []
+  if (word !== undefined && /[:,[]\s*$/.test(before.at(-1)!)) {
+    return { line: before.length, problem: `${word} is not a JSON value, in ${excerpt(rest)}` }
+  }
   const comma = mark === "," ? `expected no comma before ${next}` : `expected a comma between ${mark} and ${next}`
   return { line: before.length, problem: mark === undefined ? `${expected}, got ${excerpt(rest)}` : comma }
 }

@@ -71,10 +71,11 @@ const resultsName = "results.json"
 
 const historyName = /^history\.(jsonl|edn)(\.gz|\.zst)?$/
 
+const isHistory = (name: string): boolean => historyName.test(name) || name === "history.txt"
+
 /** Whether a file of this name is in the folder of a run, which then provides the settings. */
 const isPartOfRun = (name: string): boolean =>
-  historyName.test(name) ||
-  /^(history\.txt|results\.(json|edn)|messages\.(jsonl(\.zst)?|svg)|jepsen\.log|test\.jepsen)$/.test(name)
+  isHistory(name) || /^(results\.(json|edn)|messages\.(jsonl(\.zst)?|svg)|jepsen\.log|test\.jepsen)$/.test(name)
 
 /** Parses the report in a file. Fails with `CannotRun` if a newer release wrote it, or a test of `glomers/vitest`. */
 const parse = (file: string, text: string): Effect.Effect<TestReport.TestReport, CannotRun | Schema.SchemaError> => {
@@ -127,10 +128,10 @@ const requireReport = Effect.fnUntraced(function* (file: string) {
   )
 })
 
-/** The file with the history of a run. Fails with `CannotRun` if there is none. */
+/** The history file that was named, or else the best one in the run's folder. Fails with `CannotRun` if it has none. */
 export const historyFile = Effect.fnUntraced(function* ({ folder, isSingleFile, names, path: given }: StoredRun) {
   const path = yield* Path.Path
-  if (isSingleFile || (given !== folder && historyName.test(path.basename(given)))) {
+  if (isSingleFile || (given !== folder && isHistory(path.basename(given)))) {
     return given
   }
   // Prefers our format if both exist. The text has the least information.
@@ -149,9 +150,10 @@ export const historyFile = Effect.fnUntraced(function* ({ folder, isSingleFile, 
   return path.join(folder, found)
 })
 
-/** The history as it was stored. A history that is to be judged is read by `HistoryOfWorkload`. */
+/** The history that a run's report is about. A history that is to be judged is read by `HistoryOfWorkload`. */
 export const history = Effect.fn("StoredRun.history")(function* (run: StoredRun) {
-  return yield* Effect.mapError(HistoryFile.load(yield* historyFile(run)), CannotRun.because)
+  const file = yield* historyFile(run.report === undefined ? run : { ...run, path: run.folder })
+  return yield* Effect.mapError(HistoryFile.load(file), CannotRun.because)
 })
 
 /** The messages of a run, in the time of its history; undefined if they were not stored. */
@@ -191,7 +193,7 @@ export const races = Effect.fn("StoredRun.races")(function* ({ folder, names }: 
 export const sizeInMemory = Effect.fnUntraced(function* ({ folder, isSingleFile, names, path: given }: StoredRun) {
   const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
-  const large = names.filter((name) => /^(history|messages)\.(jsonl|edn)/.test(name))
+  const large = names.filter((name) => /^(history|messages)\.(jsonl|edn)/.test(name) || name === path.basename(given))
   let bytes = 0
   for (const file of isSingleFile ? [given] : large.map((name) => path.join(folder, name))) {
     const { size } = yield* Effect.orElseSucceed(fileSystem.stat(file), () => ({ size: 0 }))

@@ -54,12 +54,16 @@ export const judgeStored = Effect.fn("judgeStored")(function* (run: StoredRun.St
   const net = yield* trafficOf(run, name)
   const ownLimits = net === undefined ? undefined : yield* limitsFor(run, name)
   const limits = given.limits === false ? undefined : ownLimits
+  // A text has no times, by which latencies are measured and messages are matched with operations.
+  if (isText && (run.names.some((other) => /^(messages\.|net-journal)/.test(other)) || limits !== undefined)) {
+    yield* remark([`${file} has no times, so it is judged without the run's messages and any limits of latency`])
+  }
 
-  const messages = yield* Effect.cached(StoredRun.messages(run, history))
+  const messages = yield* Effect.cached(isText ? Effect.undefined : StoredRun.messages(run, history))
   const observed = stored === undefined ? { races: yield* StoredRun.races(run) } : observedOnly(stored)
   const record: Omit<TestRecord, "journal"> = { history, originNanos: 0, logs: {}, ...observed }
   const forVerdict = dependsOnMessages(history, stored) ? yield* messages : undefined
-  const judging = { strict, limits, net, isNetworkKnown: stored?.options !== undefined }
+  const judging = { strict, limits: isText ? undefined : limits, net, isNetworkKnown: stored?.options !== undefined }
   const result = yield* Computation.run(() =>
     judgeBy(workload, options, { ...record, journal: forVerdict ?? [] }, judging)
   )
@@ -70,12 +74,14 @@ export const judgeStored = Effect.fn("judgeStored")(function* (run: StoredRun.St
 
   const { challenge = null, seed = null, strategy = null } = stored ?? {}
   const results: RunResults = net === undefined ? Struct.omit(result.results, ["net"]) : result.results
-  const report = TestReport.make(
+  const judged = TestReport.make(
     { challenge, workload: name, strategy, seed, strict },
     // The stored anomaly of a stopped run has its evidence already.
     { ...explained, result: { ...result, results }, ...(record.stopped && { anomalies: stored!.anomalies }) },
     (yield* Clock.currentTimeMillis) - beganMillis
   )
+  const report =
+    isText && limits ? TestReport.withLimits(judged, Struct.pick(limits, ["serverMessagesPerOperation"])) : judged
   return { report, settings, options, history, isText, hasLimits: ownLimits !== undefined, messages }
 })
 

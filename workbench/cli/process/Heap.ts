@@ -24,7 +24,9 @@ const youngBytes = 192 * 2 ** 20
 export const mayRunOutIn = ({ options: { nodeCount, rate, timeLimit } }: TestPlan): boolean =>
   mayRunOut(Duration.toSeconds(timeLimit) * (rate * (3000 + 500 * nodeCount) + 1000 * nodeCount ** 2))
 
-export const ranOut: CannotRun = cannotRun(
-  "the JavaScript heap ran out: give Node a larger heap with NODE_OPTIONS=--max-old-space-size=<MiB>, " +
-    "or make the run smaller with --time-limit or --rate"
-)
+const remedy = "the JavaScript heap ran out: give Node a larger heap with NODE_OPTIONS=--max-old-space-size=<MiB>"
+
+export const ranOut: CannotRun = cannotRun(remedy)
+
+/** Unlike a stored run, a run that is being made can be made smaller. */
+export const ranOutInRun: CannotRun = cannotRun(`${remedy}, or test with a lower --time-limit or --rate`)

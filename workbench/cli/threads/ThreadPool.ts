@@ -146,7 +146,7 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
 
 /** Blames the node that was computing when the heap ran out, or else the size of the run. */
 const outOfMemory = (plan: TestPlan, thread: Pick<Watched, "watched">): CannotRun | RunFailed =>
-  thread.watched[0]! > 0 ? RunFailed.because(plan, tooLarge(thread)) : Heap.ranOut
+  thread.watched[0]! > 0 ? RunFailed.because(plan, tooLarge(thread)) : Heap.ranOutInRun
 
 const isClientError = Predicate.isTagged("RpcClientError") as (error: unknown) => error is RpcClientError
 

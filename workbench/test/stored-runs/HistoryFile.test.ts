@@ -303,7 +303,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
     {
       wrong: "a value that JSON does not have",
       content: `[\n${first},\n${second.replace("[1,", "[NaN,")}\n]`,
-      says: `3: expected a list of entries in JSON, got "f":"read","value":[NaN,"ü"],"final":true,"poll-ms":7}`
+      says: `3: NaN is not a JSON value, in "f":"read","value":[NaN,"ü"],"final":true,"poll-ms":7}`
     }
   ])("names the line of a list with $wrong", ({ content, says }) =>
     Effect.gen(function* () {
@@ -318,13 +318,18 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
     {
       wrong: "has a value that JSON does not have",
       line: second.replace("[1,", "[undefined,"),
-      problem: `as a JSON object on one line, got "f":"read","value":[undefined,`
+      problem: `undefined is not a JSON value, in "f":"read","value":[undefined,`
     },
     {
       wrong: "is not JSON",
       line: `{"index":1,`,
       problem: `expected an entry of a history, as a JSON object on one line, got {"index":1,`
     },
+    ...["NaN", "-Infinity", "None"].map((word) => ({
+      wrong: `has ${word}`,
+      line: `{"index":1,"time":${word},"type":"ok"}`,
+      problem: `${word} is not a JSON value, in {"index":1,"time":${word}`
+    })),
     { wrong: "is cut off in EDN", line: "{:type :ok, :value [1 2", problem: "as EDN of Jepsen, got {:type :ok, :va" },
     {
       wrong: "comes from a binary file",

@@ -28,6 +28,7 @@ describeProgram("a heap that runs out", (it) => {
     Effect.gen(function* () {
       const { code, stderr } = yield* run(["check", `${yield* largeStore}/echo/large`], smallHeap)
       assert.deepStrictEqual([code, stderr], expected)
+      assert.notMatch(stderr, /--time-limit|--rate/)
     })
   )
 

@@ -98,6 +98,54 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers check", (it) =
     })
   )
 
+  it.effect("judges a history.txt that is named, and the history.jsonl beside it if the folder is named", () =>
+    Effect.gen(function* () {
+      const [fileSystem, out] = [yield* FileSystem.FileSystem, yield* temporaryDirectory]
+      yield* invoke(["test", "1", "--time-limit", "1", "--out", out])
+      const file = `${out}/latest/history.txt`
+      const text = yield* fileSystem.readFileString(file)
+      assert.strictEqual((yield* invoke(["check", file])).code, 0)
+      yield* fileSystem.writeFileString(file, text.replace("Please", "Wrong"))
+      assert.strictEqual((yield* invoke(["check", file])).code, 1)
+      assert.strictEqual((yield* invoke(["check", `${out}/latest`])).code, 0)
+    })
+  )
+
+  it.effect("applies no limit of latency to a history.txt, which has no times, and says so", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      yield* invoke(["test", "3d", "--time-limit", "1", "--out", out])
+      const { stderr, stdout } = yield* invoke(["check", `${out}/latest/history.txt`, "--json"])
+      assert.deepStrictEqual(
+        JSON.parse(stdout).limits.map(({ id }) => id),
+        ["serverMessagesPerOperation"]
+      )
+      assert.include(stderr, "has no times")
+    })
+  )
+
+  it.effect("shows the operations of a proof, and no steps, if a history with faults has no messages", () =>
+    Effect.gen(function* () {
+      const lines = [
+        ":nemesis\t:info\t:start-partition\tnil",
+        ':nemesis\t:info\t:start-partition\t[:isolated {"n0" #{"n1"}, "n1" #{"n0"}}]',
+        "0\t:invoke\t:txn\t[[:r 1 nil]]",
+        "0\t:ok\t:txn\t[[:r 1 5]]\n"
+      ]
+      const { stdout } = yield* check("history.txt", lines.join("\n"), "-w", "txn-rw-register", "--strict")
+      assert.notInclude(stdout, "The steps")
+      assert.include(stdout, 'txn [["r",1,5]]')
+    })
+  )
+
+  it.effect.each(["history.jsonl", "history.edn", "history.txt"])("says that an empty %s is empty", (name) =>
+    Effect.gen(function* () {
+      const { code, stderr } = yield* check(name, "", "-w", "echo")
+      assert.strictEqual(code, 2)
+      assert.match(stderr, /history\.\w+ is empty: /)
+    })
+  )
+
   it.effect("judges the last reads of a counter in history.txt as final, and says so", () =>
     Effect.gen(function* () {
       const lines = "0\t:invoke\t:add\t2\n0\t:ok\t:add\t2\n1\t:invoke\t:read\tnil\n1\t:ok\t:read\t0\n"
