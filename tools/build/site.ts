@@ -123,9 +123,12 @@ const chapters = manuals.flatMap((manual) =>
     .split("\n## ")
     .slice(1)
     .map((chapter) => {
-      const own = Array.from(chapter.matchAll(/^- \[.+?\]\(([^)]+)\)/gm), ([, file]) => posix.join(manual, file!))
+      const own = Array.from(chapter.matchAll(/^(?:-|\d+\.) \[.+?\]\(([^)]+)\)/gm), ([, file]) =>
+        posix.join(manual, file!)
+      )
       return [chapter.split("\n")[0]!, own.filter((file) => files.includes(file))] as const
     })
+    .filter(([, pages]) => pages.length > 0)
 )
 
 const titleOf = (page: string): string => /^# (.*)$/m.exec(source(page))![1]!
@@ -311,7 +314,7 @@ const highlighted = (code: string): string => {
   const wrapped = html
     .split("\n")
     .map((line, at) => `<span class="line" style="--indent:${indents[at]}">${line}</span>`)
-  return `<pre><code>${wrapped.join("\n")}</code></pre>`
+  return `<pre class="source scrolls" tabindex="0"><code>${wrapped.join("\n")}</code></pre>`
 }
 
 /** A flag; the same with its value if that is short; and the first word of a comment. */
@@ -328,6 +331,26 @@ const unbroken = (text: string, pattern: RegExp): string =>
 /** Commands or output, with an element for each line: a line that is too long continues below, with an indent. */
 const lines = (text: string): string =>
   `<pre class="lines"><code>${text.replaceAll(/^.*$/gm, (line) => `<span class="line">${unbroken(line, flagWithValue)}</span>`)}</code></pre>`
+
+/** The number of characters in a row above which a phone has no room for three columns. */
+const longRow = 60
+
+const withoutTags = (html: string): string => html.replaceAll(/<[^>]*>/g, "")
+
+/** A table, from the HTML of its cells. A phone shows a wide table as a list, so each cell names its column. */
+const table = (names: ReadonlyArray<string>, rows: ReadonlyArray<ReadonlyArray<string>>): string => {
+  const isWide = names.length > 2 && rows.some((row) => withoutTags(row.join("")).length > longRow)
+  // A column without a name has no header.
+  const head = names.map((name) => (name === "" ? "<td></td>" : `<th>${name}</th>`)).join("")
+  const cell = (text: string, column: number) => {
+    const label = isWide && names[column] !== "" ? ` data-column="${withoutTags(names[column]!)}"` : ""
+    // A figure such as 1.28 / 191 / 410 stays on one line.
+    return `<td${label}>${text.replaceAll(/(?<=\d) \/ (?=\d)/g, "&nbsp;/&nbsp;")}</td>`
+  }
+  const body = rows.map((row) => `<tr>${row.map(cell).join("")}</tr>`).join("\n")
+  // What scrolls sideways on a narrow screen has to be reached with keys.
+  return `<table class="scrolls${isWide ? " stacks" : ""}" tabindex="0"><thead><tr>${head}</tr></thead><tbody>${body}</tbody></table>`
+}
 
 /** The steps that the terminal shows for a program; none if its failure has no steps. */
 const figure = async ({
@@ -373,6 +396,10 @@ const markdown = (page: string) => {
             ? lines(text)
             : Renderer.prototype.code.call(this, token)
         return `${shown}${after.get(token) ?? ""}`
+      },
+      table({ header, rows }) {
+        const html = (row: ReadonlyArray<Tokens.TableCell>) => row.map(({ tokens }) => this.parser.parseInline(tokens))
+        return table(html(header), rows.map(html))
       },
       codespan: ({ text }) => `<code>${unbroken(text, flagOrName)}</code>`,
       /** A link to a file that the site lacks becomes text. */
@@ -423,13 +450,7 @@ const document = async (page: string, player: string) => {
       "/* style */": [sharedStyle(html), sharedStyle(html, "guide.css")].join("\n"),
       "<!-- header -->": header(html),
       "<!-- contents -->": contents,
-      // What scrolls sideways on a narrow screen has to be reached with keys.
-      "<!-- text -->": text
-        // In a table, a figure such as 1.28 / 191 / 410 stays on one line.
-        .replaceAll(/<td>.*<\/td>/g, (cell) => cell.replaceAll(/(?<=\d) \/ (?=\d)/g, "&nbsp;/&nbsp;"))
-        // A column without a name has no header.
-        .replaceAll(/<th([^>]*)><\/th>/g, "<td$1></td>")
-        .replaceAll("<table>", '<table class="scrolls" tabindex="0">'),
+      "<!-- text -->": text,
       "<!-- script -->": text.includes('class="run') ? `<script type="module">${player}</script>` : ""
     })
   )
@@ -438,8 +459,11 @@ const document = async (page: string, player: string) => {
 const documentation = async () => {
   write("guide.css", source("workbench/pages/apps/guide/guide.css"))
   const player = await bundle("pages/apps/guide/main.tsx", "esm")
-  await Promise.all(files.filter(isPage).map((page) => document(page, player)))
-  await Promise.all(Array.from(linkedSources, (file) => document(file, player)))
+  // One page after another, because `gfmHeadingId` numbers repeated headings with one counter for the whole process.
+  const writeAll = (pages: ReadonlyArray<string>) =>
+    Effect.runPromise(Effect.forEach(pages, (page) => Effect.promise(() => document(page, player))))
+  await writeAll(files.filter(isPage))
+  await writeAll(Array.from(linkedSources))
 }
 
 const pictures = () => {

@@ -105,6 +105,8 @@ export const make = ({ onChange, onRun }: { readonly onChange: () => void; reado
         const above = found.at(-1)!.from > found[0]!.from || marks[0]!.kind === "handled" ? 0.1 : 0.5
         view.scrollDOM.scrollTop = view.lineBlockAt(found[0]!.from).top - view.scrollDOM.clientHeight * above
       }
+      // A note moves the lines below it. Off the screen, CodeMirror moves their numbers only if it is asked to scroll.
+      view.dispatch({ effects: view.scrollSnapshot() })
     }
   }
 }

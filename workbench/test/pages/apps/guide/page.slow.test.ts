@@ -78,23 +78,53 @@ describe.skipIf(browserPath === undefined)("the site", () => {
       })
     )
 
-    it.effect("includes every page and picture that its pages link to", () =>
+    it.effect("shows no heading without pages in the contents of its guide", () =>
+      Effect.gen(function* () {
+        const html = readFileSync(join(yield* Site, "docs/README.html"), "utf8")
+        assert.match(/<nav aria-label="Pages">(.*?)<\/nav>/s.exec(html)![1]!, /^(<h2>[^<]+<\/h2>(<a [^<]+<\/a>)+)+$/)
+      })
+    )
+
+    it.effect("keeps the lines of code whole on a narrow phone, and shows every sentence of a table", () =>
+      Effect.gen(function* () {
+        const { page } = yield* open(`file://${join(yield* Site, "docs/5-log.html")}`)
+        yield* Effect.promise(() => page.setViewportSize({ width: 390, height: 844 }))
+        const boxes = (selector: string, hasText: RegExp) =>
+          Effect.promise(() =>
+            page.locator(selector, { hasText }).evaluateAll((all) => all.map((each) => each.getBoundingClientRect()))
+          )
+        const lines = yield* boxes("pre:not(.lines) .line", /\S/)
+        assert.strictEqual(new Set(lines.map(({ height }) => Math.round(height))).size, 1)
+        const sentences = yield* boxes("td", /.{30}/)
+        assert.isNotEmpty(sentences)
+        assert.isAtMost(Math.max(...sentences.map(({ right }) => right)), 390)
+      }).pipe(Effect.scoped)
+    )
+
+    it.effect("includes every page, heading and picture that its pages link to", () =>
       Effect.gen(function* () {
         const site = yield* Site
         const pages = readdirSync(site, { recursive: true, encoding: "utf8" }).filter((file) => file.endsWith(".html"))
-        const targets = pages.flatMap((file) =>
+        const links = pages.flatMap((file) =>
           // Only the workshop's header is checked, as scripts draw the rest.
           Array.from(
             readFileSync(join(site, file), "utf8")
               .replaceAll(/<(script|code)\b.*?<\/\1>/gs, "")
-              .matchAll(/ (?:href|src)="([^"#]+)/g)
+              .matchAll(/ (?:href|src)="([^"#]*)#?([^"]*)/g)
           )
             .filter(([, target]) => !/^(https?|data):/.test(target!))
-            .map(([, target]) => join(site, dirname(file), target!))
+            .map(([, target, id]) => ({ file, target: target === "" ? file : join(dirname(file), target!), id }))
         )
-        assert.isAbove(targets.length, 500)
+        // The workshop reads a scenario from the end of its address.
+        const toHeadings = links.filter(({ id, target }) => id !== "" && target !== "workshop.html")
+        assert.isAbove(links.length, 500)
+        assert.isAbove(toHeadings.length, 200)
         assert.deepStrictEqual(
-          targets.filter((target) => !existsSync(target)),
+          links.filter(({ target }) => !existsSync(join(site, target))),
+          []
+        )
+        assert.deepStrictEqual(
+          toHeadings.filter(({ id, target }) => !readFileSync(join(site, target), "utf8").includes(` id="${id}"`)),
           []
         )
       })

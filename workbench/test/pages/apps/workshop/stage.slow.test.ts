@@ -42,6 +42,26 @@ const flood = "challenge=3b&strategy=flood&rate=10&time-limit=10&latency=50&seed
 
 describe.skipIf(browserPath === undefined)("the stage", () => {
   layer(siteInBrowser, { excludeTestServices: true, timeout: "5 minutes" })((it) => {
+    it.effect("keeps each number beside its line when a phone has scrolled past the editor's note", () =>
+      Effect.gen(function* () {
+        const { page } = yield* openSite("workshop.html#3c")
+        yield* Effect.promise(() => page.setViewportSize({ width: 390, height: 844 }))
+        yield* click(page, "Run on five nodes")
+        yield* Effect.promise(() => page.locator(".cm-line[data-note]").first().waitFor())
+        const topOfLast = (selector: string) =>
+          Effect.promise(() =>
+            page
+              .locator(selector)
+              .last()
+              .evaluate(async (element) => {
+                await new Promise(requestAnimationFrame)
+                return element.getBoundingClientRect().top + scrollY
+              })
+          )
+        assert.closeTo(yield* topOfLast(".cm-gutterElement"), yield* topOfLast(".cm-line"), 1)
+      }).pipe(Effect.scoped)
+    )
+
     it.effect(
       "opens the same scenario for old links to the playground",
       () =>
