@@ -4,21 +4,25 @@ import { strategyOf, subject, type TestPlan } from "./TestPlan.ts"
 import { RunFailed, type TestReport, verdict } from "./TestReport.ts"
 import * as Text from "./Text.ts"
 
-export const table = (outcomes: ReadonlyArray<TestReport | RunFailed>): string => Text.table(header, outcomes.map(row))
+export const table = (outcomes: ReadonlyArray<TestReport | RunFailed>): string =>
+  Text.table(
+    [...header, "seed"],
+    outcomes.map((outcome) => [...row(outcome), String(outcome.seed ?? "-")])
+  )
 
-const header = ["challenge", "strategy", "verdict", "msgs/op", "median ms", "max ms", "available", "wall s", "seed"]
+/** The columns that a run of Maelstrom has too. */
+export const header = ["challenge", "strategy", "verdict", "msgs/op", "median ms", "max ms", "available", "wall s"]
 
-const row = (outcome: TestReport | RunFailed): ReadonlyArray<string> => [
+export const row = (outcome: TestReport | RunFailed): ReadonlyArray<string> => [
   outcome.challenge ?? outcome.workload,
   outcome.strategy ?? "-",
   ...(outcome instanceof RunFailed
-    ? ["node failed", ...header.slice(3, -1).map(() => "-")]
+    ? ["node failed", ...header.slice(3).map(() => "-")]
     : [
         verdictWithWarnings(outcome),
         ...allFigures(Figures.figures(outcome.workload, outcome.results), outcome.limits).map(({ text }) => text),
         (outcome.wallMillis / 1000).toFixed(2)
-      ]),
-  String(outcome.seed ?? "-")
+      ])
 ]
 
 /** The verdict in a word. A valid run also shows whether it has warnings, as in "valid, 2 warnings". */

@@ -9,6 +9,8 @@ export interface Shown<in out P> {
   readonly describe: (progress: P) => string
   /** Shows the first progress at once, because it says how long to wait. */
   readonly isEager?: boolean
+  /** Prints a line of progress if stdout is no terminal. By default, the line goes to stdout. */
+  readonly print?: (line: string) => Effect.Effect<void>
 }
 
 /** The faults of a run that is being shrunk are not counted: at first, each random latency is one of them. */
@@ -36,7 +38,7 @@ export const ofTest: Shown<Progress> = {
  */
 export const showing = Effect.fnUntraced(function* <P, A, E, R>(
   title: string,
-  { describe, initial, isEager = false }: Shown<P>,
+  { describe, initial, isEager = false, print = Console.log }: Shown<P>,
   test: (progress: SubscriptionRef.SubscriptionRef<P>) => Effect.Effect<A, E, R>,
   isSilent = false
 ) {
@@ -53,7 +55,7 @@ export const showing = Effect.fnUntraced(function* <P, A, E, R>(
     if (nowMillis >= nextMillis && now !== initial) {
       nextMillis = nowMillis + intervalMillis
       const text = `${title}: ${describe(now)}`
-      yield* isLive ? Effect.ignore(terminal.display(`${lineStart}${text}`)) : Console.log(text)
+      yield* isLive ? Effect.ignore(terminal.display(`${lineStart}${text}`)) : print(text)
     }
   })
   const shown = Stream.runForEach(SubscriptionRef.changes(progress), show)

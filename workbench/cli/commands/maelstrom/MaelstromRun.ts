@@ -1,5 +1,5 @@
 /** Plans runs of Maelstrom, runs them, and reads the results. */
-import { Clock, Console, Effect, Fiber, FileSystem, Option, Path, Schedule, Stream, SubscriptionRef } from "effect"
+import { Clock, Console, Effect, FileSystem, Option, Path, Schedule, Stream, SubscriptionRef } from "effect"
 import { ChildProcess } from "effect/process"
 import { flagArguments, limitsUnderMaelstrom } from "../../../plan/Challenges.ts"
 import type { TestReport } from "../../../plan/TestReport.ts"
@@ -9,6 +9,7 @@ import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
 import * as Arguments from "../../../plan/test-flags/Arguments.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
 import * as MaelstromResults from "../../../stored-runs/MaelstromResults.ts"
+import * as ReachedRate from "./ReachedRate.ts"
 
 /** The executables and the output of a run. */
 export interface Options {
@@ -19,7 +20,7 @@ export interface Options {
   readonly directory: string
   /** Whether to print Maelstrom's output on stderr. */
   readonly verbose: boolean
-  /** Updated several times a second. */
+  /** Updated at each `interval`. */
   readonly progress: SubscriptionRef.SubscriptionRef<Progress>
 }
 
@@ -56,6 +57,7 @@ export const run = Effect.fn("MaelstromRun.run")(function* (plan: MaelstromPlan,
   }
 
   const results = MaelstromResults.results(challenge.workload, written.value)
+  const remarks = ReachedRate.remarks(plan, results)
   return {
     challenge: challenge.id,
     workload: challenge.workload,
@@ -67,41 +69,56 @@ export const run = Effect.fn("MaelstromRun.run")(function* (plan: MaelstromPlan,
     strict: false,
     warnings: [],
     anomalies: MaelstromResults.anomalies(written.value),
+    ...(remarks.length > 0 && { remarks }),
     ...build,
     stored
   } satisfies TestReport
 })
 
-/** Starts Maelstrom and reads its output until it ends. Interruption ends Maelstrom. */
+/**
+ * Starts Maelstrom and reads its output until it ends. Interruption ends Maelstrom. The output goes to a file, which is
+ * read at intervals: a pipe would wake this process for each of the lines, of which Maelstrom prints two per operation.
+ */
 const follow = Effect.fnUntraced(function* (
   plan: MaelstromPlan,
   { directory, maelstrom, nodes, progress, verbose }: Options
 ) {
   const beganMillis = yield* Clock.currentTimeMillis
-  let log = empty
-  const handle = yield* ChildProcess.make(maelstrom, commandLine(plan, nodes), {
+  const fileSystem = yield* FileSystem.FileSystem
+  const file = yield* fileSystem.makeTempFileScoped({ prefix: "glomers-maelstrom-" })
+  const output = yield* fileSystem.open(file)
+  const redirected = ["-c", 'exec "$@" >"$0" 2>&1', file, maelstrom, ...commandLine(plan, nodes)]
+  const handle = yield* ChildProcess.make("/bin/sh", redirected, {
     cwd: directory,
     stdin: "ignore",
     forceKillAfter: "5 seconds"
   })
+  let log = empty
   yield* Effect.gen(function* () {
     const seconds = ((yield* Clock.currentTimeMillis) - beganMillis) / 1000
     yield* SubscriptionRef.set(progress, { ...log, seconds })
-  }).pipe(Effect.repeat(Schedule.spaced("250 millis")), Effect.forkScoped)
-  const listening = yield* handle.all.pipe(
+  }).pipe(Effect.repeat(Schedule.spaced(interval)), Effect.forkScoped)
+  const unread = Stream.fromEffectRepeat(output.readAlloc(bytesPerRead)).pipe(
+    Stream.takeWhile(Option.isSome),
+    Stream.map(({ value }) => value)
+  )
+  yield* Stream.tick(interval).pipe(
+    Stream.interruptWhen(handle.exitCode),
+    Stream.flatMap(() => unread),
+    Stream.concat(unread),
     Stream.decodeText(),
     Stream.splitLines,
-    Stream.runForEach((line) => {
-      log = add(log, line)
-      return verbose ? Console.error(line) : Effect.void
-    }),
-    Effect.forkScoped
+    Stream.runForEachArray((lines) => {
+      log = add(log, lines)
+      return verbose ? Console.error(lines.join("\n")) : Effect.void
+    })
   )
-  const code = Number(yield* handle.exitCode)
-  // An orphaned child may hold the output open.
-  yield* Effect.timeoutOption(Fiber.join(listening), "1 second")
-  return { code, log }
+  return { code: Number(yield* handle.exitCode), log }
 }, Effect.scoped)
+
+const interval = "500 millis"
+
+const bytesPerRead = 256 * 1024
 
 /** The folder of the last completed run, to which Maelstrom creates a link. */
 const latest = Effect.fnUntraced(function* (directory: string) {
@@ -124,10 +141,10 @@ export interface MaelstromLog {
 
 export const empty: MaelstromLog = { phase: "starting", operations: 0, tail: [] }
 
-export const add = ({ operations, phase, tail }: MaelstromLog, line: string): MaelstromLog => ({
-  phase: phaseBegunBy(line) ?? phase,
-  operations: operations + (line.includes("\t:invoke\t") ? 1 : 0),
-  tail: [...tail.slice(1 - tailLength), line]
+export const add = ({ operations, phase, tail }: MaelstromLog, lines: ReadonlyArray<string>): MaelstromLog => ({
+  phase: lines.map(phaseBegunBy).findLast((begun) => begun !== undefined) ?? phase,
+  operations: operations + lines.filter((line) => line.includes("\t:invoke\t")).length,
+  tail: tail.concat(lines).slice(-tailLength)
 })
 
 /** The last lines, or the message of the exception that ended Maelstrom. */
@@ -162,7 +179,7 @@ const tailLength = 300
 
 const shownLines = 12
 
-export interface MaelstromPlan extends ChallengeLookup.Chosen {
+export interface MaelstromPlan extends ChallengeLookup.Chosen, ReachedRate.Load {
   /** The official limits; undefined if the challenge has none, or if other flags change the load or the network. */
   readonly limits: Limits | undefined
   /** Flags of Maelstrom that override the official ones. */
@@ -186,8 +203,9 @@ export const plans = Effect.fn("MaelstromPlan.plans")(function* (
   }
   const chosen = yield* ChallengeLookup.choose(id, { "--strategy": strategy })
   return chosen.map(({ challenge, strategy }): MaelstromPlan => {
-    const limits = limitsUnderMaelstrom(challenge, [...flagArguments(challenge.flags), ...flags])
-    return { challenge, strategy, flags, limits }
+    const args = [...flagArguments(challenge.flags), ...flags]
+    const { rate, timeLimit } = ReachedRate.loadOf(args)
+    return { challenge, strategy, flags, limits: limitsUnderMaelstrom(challenge, args), rate, timeLimit }
   })
 })
 

@@ -6,9 +6,11 @@ import { official } from "../../../../src/challenges/Official.ts"
 import * as FailureText from "../../../plan/FailureText.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
+import * as Text from "../../../plan/Text.ts"
 import * as ProgressLine from "../../output/ProgressLine.ts"
 import { cannotRun, Invalid } from "../../../plan/CannotRun.ts"
 import * as MaelstromRun from "./MaelstromRun.ts"
+import * as ReachedRate from "./ReachedRate.ts"
 import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
@@ -23,12 +25,17 @@ export const runMaelstrom = Effect.fn("runMaelstrom")(function* (input: Input<ty
 
   const reports: Array<TestReport.TestReport> = []
   const printTable = Effect.suspend(() =>
-    json || reports.length === 0 ? Effect.void : Console.log(ReportTable.table(reports))
+    json || reports.length === 0 ? Effect.void : Console.log(table(plans, reports))
   )
   for (const plan of plans) {
     const run = (progress: MaelstromRun.Options["progress"]) =>
       MaelstromRun.run(plan, { maelstrom, nodes, directory: out, verbose, progress })
-    const report = yield* ProgressLine.showing(`challenge ${plan.challenge.id}`, shown, run, json || verbose).pipe(
+    const report = yield* ProgressLine.showing(
+      `challenge ${plan.challenge.id}`,
+      shown(plan),
+      run,
+      json || verbose
+    ).pipe(
       // Keeps the reports of earlier runs, which took minutes.
       Effect.tapError(() => printTable)
     )
@@ -46,11 +53,33 @@ export const runMaelstrom = Effect.fn("runMaelstrom")(function* (input: Input<ty
   return yield* reports.every(({ valid }) => valid) ? Effect.void : new Invalid()
 })
 
-const shown: ProgressLine.Shown<MaelstromRun.Progress> = {
+/** The table of the plans that have a report so far. */
+const table = (
+  plans: ReadonlyArray<MaelstromRun.MaelstromPlan>,
+  reports: ReadonlyArray<TestReport.TestReport>
+): string =>
+  [
+    Text.table(
+      [...ReportTable.header, ...ReachedRate.header],
+      reports.map((report, index) => ReportTable.row(report).concat(ReachedRate.cells(plans[index]!, report.results)))
+    ),
+    "",
+    "msgs/op is the number of messages between servers per operation.",
+    "median ms and max ms are stable latencies: the time until all nodes return a value."
+  ].join("\n")
+
+/** The progress of a run. Maelstrom's checker for Kafka draws thousands of plots, which takes minutes. */
+export const shown = ({
+  challenge
+}: Pick<MaelstromRun.MaelstromPlan, "challenge">): ProgressLine.Shown<MaelstromRun.Progress> => ({
   initial: { ...MaelstromRun.empty, seconds: 0 },
-  describe: ({ operations, phase, seconds }) =>
-    `${seconds.toFixed(1)} s, Maelstrom is ${phase}, ${operations} operations`
-}
+  describe: ({ operations, phase, seconds }) => {
+    const plots = challenge.workload === "kafka" ? "drawing plots for each key" : "drawing its plots"
+    const detail = phase === "analyzing" ? `and ${plots}` : `${operations} operations`
+    return `${seconds.toFixed(1)} s, Maelstrom is ${phase}, ${detail}`
+  },
+  print: Console.error
+})
 
 /**
  * Finds the executable of Maelstrom: `$MAELSTROM`, which names the file or its folder, or else the first `maelstrom` on

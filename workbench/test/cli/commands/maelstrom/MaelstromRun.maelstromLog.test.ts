@@ -1,7 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
+import { Array as Arr } from "effect"
 import * as MaelstromLog from "../../../../cli/commands/maelstrom/MaelstromRun.ts"
+import { shown } from "../../../../cli/commands/maelstrom/runMaelstrom.ts"
 
-const logOf = (lines: ReadonlyArray<string>) => lines.reduce(MaelstromLog.add, MaelstromLog.empty)
+const logOf = (lines: ReadonlyArray<string>) => Arr.chunksOf(lines, 2).reduce(MaelstromLog.add, MaelstromLog.empty)
 
 const prefix = "INFO [2026-01-02 03:04:05,678] jepsen"
 
@@ -22,6 +24,14 @@ describe("MaelstromLog", () => {
       ["setting up", "running", "running", "running", "running", "writing", "analyzing"]
     )
     assert.strictEqual(stages.at(-1)?.operations, 2)
+  })
+
+  it.each([
+    ["kafka", "running", "2.0 s, Maelstrom is running, 7 operations"],
+    ["kafka", "analyzing", "2.0 s, Maelstrom is analyzing, and drawing plots for each key"],
+    ["echo", "analyzing", "2.0 s, Maelstrom is analyzing, and drawing its plots"]
+  ])("says what Maelstrom is busy with for %s while it is %s", (workload, phase, text) => {
+    assert.strictEqual(shown({ challenge: { workload } }).describe({ phase, operations: 7, seconds: 2 }), text)
   })
 
   it("takes no phase from the description of the test, which quotes the messages of its generator", () => {

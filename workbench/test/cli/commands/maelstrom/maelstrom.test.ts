@@ -13,19 +13,36 @@ const real = await Effect.runPromise(
 )
 
 describeProgram("glomers maelstrom", (it) => {
-  it.effect("runs a challenge with its official flags, and prints the table of `glomers test`", () =>
+  it.effect("runs a challenge with its official flags, and prints a table with the share of the rate", () =>
     Effect.gen(function* () {
       const { executable } = yield* Bundle
       const { code, out, stderr, stdout } = yield* maelstrom(["1"])
       assert.deepStrictEqual([stderr, code], ["", 0])
-      assert.match(stdout, /^challenge +strategy +verdict +msgs\/op +median ms +max ms +available +wall s +seed$/m)
-      assert.match(stdout, /^1 +echo +valid +0 +- +- +1 +[\d.]+ +-$/m)
+      assert.match(
+        stdout,
+        /^challenge +strategy +verdict +msgs\/op +median ms +max ms +available +wall s +operations +of the rate$/m
+      )
+      assert.match(stdout, /^1 +echo +valid +0 +- +- +1 +[\d.]+ +1 +2 %$/m)
+      assert.include(stdout, "  note: Maelstrom reached only 2 % of its rate of 5 operations a second.")
+      assert.match(stdout, /^msgs\/op .* between servers .*\nmedian ms and max ms are stable latencies/m)
       assert.match(stdout, new RegExp(`\nThe results are in ${out}/store/echo/\\S+\\.\n?$`))
       const flags = "--node-count 1 --time-limit 10"
       assert.strictEqual(
         yield* commandLine(out),
         `lein run test -w echo --bin ${executable} ${flags} -- node 1 --strategy echo`
       )
+    })
+  )
+
+  it.effect.each([
+    { flags: ["--rate", "0.12"], share: "83 %" },
+    { flags: ["--rate", "0.5", "--time-limit", "1"], share: "100 %" },
+    { flags: ["--rate", "0"], share: "-" }
+  ])("compares the operations with the load of $flags, and has no remark on $share", ({ flags, share }) =>
+    Effect.gen(function* () {
+      const { stdout } = yield* maelstrom(["1", ...flags])
+      assert.match(stdout, new RegExp(`^1 +echo +valid .* 1 +${share}$`, "m"))
+      assert.notInclude(stdout, "note:")
     })
   )
 
@@ -49,6 +66,7 @@ describeProgram("glomers maelstrom", (it) => {
       assert.deepStrictEqual(rest, [])
       assert.deepInclude(report, { challenge: "3b", workload: "broadcast", strategy: "replicated", seed: null })
       assert.deepInclude(report, { valid: true, limits: [], anomalies: [], warnings: [], strict: false })
+      assert.match(report.remarks[0], /^Maelstrom reached only \d+ % of its rate of 10 operations a second/)
       assert.strictEqual(results.stats["by-f"].broadcast["ok-count"], 5)
       assert.isAbove(results.net.servers["msgs-per-op"], 0)
       assert.strictEqual(results.exceptions.exceptions[0].example.exception.via[0].at[3], 15)

@@ -1,9 +1,15 @@
 import { assert } from "@effect/vitest"
-import { Effect, FileSystem, Option, Schedule } from "effect"
+import { Effect, FileSystem, Option } from "effect"
 import { Bundle, describeProgram } from "../../../support/cli/Bundle.ts"
 import { run, start } from "../../../support/cli/Process.ts"
 import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
-import { commandLine, fakes, maelstrom, script } from "../../../support/cli/commands/maelstrom/standIn.ts"
+import {
+  commandLine,
+  fakes,
+  maelstrom,
+  script,
+  withoutProgress
+} from "../../../support/cli/commands/maelstrom/standIn.ts"
 
 describeProgram("glomers maelstrom", (it) => {
   it.effect("ignores the limits if the load is not the official load", () =>
@@ -83,6 +89,15 @@ describeProgram("glomers maelstrom", (it) => {
     })
   )
 
+  it.effect("forwards output that is longer than one read, and a last line without its end", () =>
+    Effect.gen(function* () {
+      const MAELSTROM = yield* script("seq -f 'ヽ(‘ー`)ノ %g' 50000\nsleep 1\nprintf last >&2\nexit 3")
+      const { stderr } = yield* maelstrom(["1", "--verbose"], { MAELSTROM })
+      const lines = Array.from({ length: 50_000 }, (_, index) => `ヽ(‘ー\`)ノ ${index + 1}`)
+      assert.strictEqual(stderr.split("\nglomers: ")[0], [...lines, "last"].join("\n"))
+    })
+  )
+
   it.effect("shows Maelstrom's error for an unknown flag", () =>
     Effect.gen(function* () {
       const { code, stderr } = yield* maelstrom(["1", "--wat"])
@@ -123,20 +138,18 @@ describeProgram("glomers maelstrom", (it) => {
     })
   )
 
-  it.effect("exits with 130 and stops Maelstrom when it is interrupted", () =>
+  it.effect("prints its progress on stderr, and exits with 130 and stops Maelstrom when it is interrupted", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const out = yield* temporaryDirectory
       const MAELSTROM = yield* script(`echo $$ > '${out}/pid'\nexec '${fakes}/maelstrom' "$@"`)
       const command = yield* start(["maelstrom", "1", "--out", out], { env: { MAELSTROM, FAKE_MAELSTROM: "hang" } })
-      yield* fileSystem.readFileString(`${out}/store/current/jepsen.log`).pipe(
-        Effect.filterOrFail((log) => log.includes("Relative time begins now")),
-        Effect.retry(Schedule.spaced("50 millis"))
-      )
+      yield* command.errorOutput(/^challenge 1: ([\d.]+) s, Maelstrom is running, 0 operations$/m)
       const id = Number(yield* fileSystem.readFileString(`${out}/pid`))
       assert.isTrue(process.kill(id, 0))
       yield* command.signal("SIGINT")
-      assert.deepStrictEqual(yield* command.ending, { code: 130, stderr: "" })
+      const { code, stderr } = yield* command.ending
+      assert.deepStrictEqual([code, withoutProgress(stderr), yield* command.output], [130, "", ""])
       assert.throws(() => process.kill(id, 0), "ESRCH")
     })
   )

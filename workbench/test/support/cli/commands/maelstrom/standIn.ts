@@ -14,11 +14,18 @@ export const script = Effect.fnUntraced(function* (lines: string) {
   return folder
 })
 
-/** Runs `glomers maelstrom` with the stand-in, which the environment can make misbehave. */
+/**
+ * Runs `glomers maelstrom` with the stand-in, which the environment can make misbehave. The result lacks the lines of
+ * progress, which only a slow run prints.
+ */
 export const maelstrom = Effect.fnUntraced(function* (args: ReadonlyArray<string>, env: Record<string, string> = {}) {
   const out = yield* temporaryDirectory
-  return { out, ...(yield* run(["maelstrom", ...args, "--out", out], { MAELSTROM: fakes, ...env })) }
+  const ended = yield* run(["maelstrom", ...args, "--out", out], { MAELSTROM: fakes, ...env })
+  return { ...ended, out, stderr: withoutProgress(ended.stderr) }
 })
+
+export const withoutProgress = (stderr: string) =>
+  stderr.replaceAll(/^challenge \w+: [\d.]+ s, Maelstrom is .*\n/gm, "")
 
 /** The command line that Maelstrom logged in the last run of a folder. */
 export const commandLine = Effect.fnUntraced(function* (out: string) {
