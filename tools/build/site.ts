@@ -123,9 +123,7 @@ const chapters = manuals.flatMap((manual) =>
     .split("\n## ")
     .slice(1)
     .map((chapter) => {
-      const own = Array.from(chapter.matchAll(/^(?:-|\d+\.) \[.+?\]\(([^)]+)\)/gm), ([, file]) =>
-        posix.join(manual, file!)
-      )
+      const own = Array.from(chapter.matchAll(/^- \[.+?\]\(([^)]+)\)/gm), ([, file]) => posix.join(manual, file!))
       return [chapter.split("\n")[0]!, own.filter((file) => files.includes(file))] as const
     })
     .filter(([, pages]) => pages.length > 0)
