@@ -13,7 +13,7 @@ export const answerPings = Effect.gen(function* () {
 /** Sends at 0, 100 and 300 ms, and fails with `Timeout` at 700 ms. */
 export const ping = Effect.fn("ping")(function* (
   peer: NodeId
-): Effect.fn.Return<{ readonly from: string }, RpcError.RpcError, Node> {
+): Effect.fn.Return<{ readonly from: string }, RpcError, Node> {
   const node = yield* Node
   const schedule = Schedule.exponential("100 millis").pipe(Schedule.upTo({ times: 3 }))
   return yield* node.call(Ping, peer, {}, { schedule })
@@ -22,7 +22,7 @@ export const ping = Effect.fn("ping")(function* (
 /** Reads a key, however long the store is silent or fails. */
 export const readPatiently = Effect.fn("readPatiently")(function* (
   key: string
-): Effect.fn.Return<Option.Option<number>, RpcError.RpcError, LinKv> {
+): Effect.fn.Return<Option.Option<number>, RpcError, LinKv> {
   const numbers = (yield* LinKv).collection({ key: Schema.String, value: Schema.Int })
   const call = numbers.readOption(key, { schedule: Policy.resendUntilAnswered })
   return yield* Effect.retry(call, Policy.retryUntilSuccess)
@@ -32,7 +32,7 @@ export const readPatiently = Effect.fn("readPatiently")(function* (
 export const append = Effect.fn("append")(function* (
   key: string,
   item: number
-): Effect.fn.Return<ReadonlyArray<number>, RpcError.RpcError, LinKv> {
+): Effect.fn.Return<ReadonlyArray<number>, RpcError, LinKv> {
   const lists = (yield* LinKv).collection({ key: Schema.String, value: Schema.Array(Schema.Int) })
   return yield* lists.update(key, Option.match({ onNone: () => [item], onSome: (list) => [...list, item] }))
 })

@@ -4,6 +4,7 @@
  */
 import { Context, Duration, Effect, Schedule } from "effect"
 import type { RpcError } from "../protocol/RpcError.ts"
+import { isStore } from "../protocol/Services.ts"
 import type { CallOptions } from "../services/Node.ts"
 import * as Policy from "../services/Policy.ts"
 import * as Time from "../services/Time.ts"
@@ -63,6 +64,13 @@ export const inheritedSchedule: Effect.Effect<Schedule.Schedule<unknown>> = Effe
 export const OptionsOfStore = Context.Reference<CallOptions>("glomers/services/Deprecated/OptionsOfStore", {
   defaultValue: () => ({})
 })
+
+/**
+ * The options that a call inherits from its `Store`. Only Maelstrom's stores are certain to answer a probe, so a call
+ * to any other receiver does not inherit `hasLongReply`.
+ */
+export const inheritedOptions = (dest: string): Effect.Effect<CallOptions> =>
+  isStore(dest) ? OptionsOfStore : Effect.map(OptionsOfStore, (options) => ({ ...options, hasLongReply: false }))
 
 /**
  * Shields the compare-and-set of an update from {@link idempotent} and {@link retryForever}: it is sent once, and has a

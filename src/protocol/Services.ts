@@ -89,3 +89,6 @@ export const services = {
 
 /** The name of a service. */
 export type ServiceName = keyof typeof services
+
+/** Whether this is the name of a key-value store. */
+export const isStore = (name: string): boolean => Object.hasOwn(services, name) && name.endsWith("-kv")

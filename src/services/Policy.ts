@@ -7,9 +7,8 @@
  * yield* Effect.retry(call, Policy.retryUntilSuccess)
  * ```
  *
- * - Its `schedule` applies while there is no reply. After each delay the request is sent again, unless it is probably
- *   still on its way. When the schedule ends, the call fails with `Timeout`. Any reply ends the call, even an error.
- *   `hasLongReply` and `hasLongValues` change no time: a long call only sends a short probe before it is sent again.
+ * - Its `schedule` applies while there is no reply, see `CallOptions`. The request is sent at each step, and when the
+ *   schedule ends, the call fails with `Timeout`. Any reply ends the call, even an error.
  * - `Effect.retry` makes a new call after an error.
  *
  * The `schedule` of a call, or else of its collection, replaces the middle column. The last column always applies:
@@ -133,6 +132,15 @@ export const whileUnavailable: <Output>(schedule: Schedule.Schedule<Output>) => 
 /** Ends a schedule of retries if the request is refused as invalid, since every retry would be refused too. */
 export const unlessInvalid = (schedule: Retry): Retry =>
   Schedule.while(schedule, ({ input }) => input._tag !== "NotSupported" && input._tag !== "MalformedRequest")
+
+/** The steps of a call with this schedule: there is at least one, and a step without a delay lasts {@link RpcTimeout}. */
+export const stepsOfCall = (schedule: Schedule.Schedule<unknown>): Schedule.Schedule<unknown> =>
+  Schedule.fromStepWithMetadata(
+    Effect.zipWith(Schedule.toStep(schedule), RpcTimeout, (step, timeout) => ({ attempt, input, now }) => {
+      const next = Effect.map(step(now, input), ([, delay]) => (Duration.isPositive(delay) ? delay : timeout))
+      return Effect.map(attempt === 1 ? Effect.orElseSucceed(next, () => timeout) : next, (delay) => [delay, delay])
+    })
+  )
 
 /** A schedule that reads the node's settings whenever it starts. */
 function from<Input>(

@@ -34,7 +34,10 @@ export const retry = <A, E, R>(
   schedule: Schedule.Schedule<unknown, E>
 ): Effect.Effect<A, E, R> => Effect.retry(effect, monotonic(schedule))
 
-/** The steps of a schedule that begin before a timeout. The last step lasts exactly until the timeout. */
+/**
+ * The steps of a call's schedule that begin before a timeout. The last step lasts exactly until the timeout, and so does
+ * a step without a delay.
+ */
 export const endingAfter = (
   schedule: Schedule.Schedule<unknown>,
   timeout: Duration.Duration
@@ -46,11 +49,11 @@ export const endingAfter = (
       let isLast = false
       return Effect.fnUntraced(function* (now: number, input: unknown) {
         const left = (end ??= now + Duration.toMillis(timeout)) - now
-        if (isLast || left < 0) {
+        if (isLast || left <= 0) {
           return yield* Cause.done()
         }
         const [, delay] = yield* Effect.orElseSucceed(step(now, input), () => [undefined, timeout] as const)
-        isLast = Duration.toMillis(delay) >= left
+        isLast = Duration.isZero(delay) || Duration.toMillis(delay) >= left
         return [undefined, isLast ? Duration.millis(left) : delay] as [unknown, Duration.Duration]
       })
     })

@@ -1,11 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Duration, Effect, Fiber, Random, Schedule } from "effect"
+import { Clock, Context, Duration, Effect, Fiber, Random, Schedule, Schema } from "effect"
 import { TestClock } from "effect/testing"
+import { type CallOptions, fromStore, Node, NodeId, Rpc } from "../../src/index.ts"
 import { Crash, Timeout } from "../../src/protocol/RpcError.ts"
 import * as Policy from "../../src/services/Policy.ts"
 import * as Deprecated from "../../src/deprecated/InheritedRetries.ts"
 import { counters, sentOf } from "../support/services/counters.ts"
-import { settle } from "../support/services/settle.ts"
+import { settle, withTime } from "../support/services/settle.ts"
+import * as TestNode from "../support/services/TestNode.ts"
 
 describe("Policy.retryForever", () => {
   it.effect("retries a call after any error until it succeeds, at most half a second plus jitter apart", () =>
@@ -96,6 +98,36 @@ describe("Policy.idempotent", () => {
       yield* TestClock.adjust("1 second")
       assert.strictEqual((yield* Fiber.join(cas))._tag, "PreconditionFailed")
       assert.strictEqual(asked, 2)
+    })
+  )
+})
+
+describe("a call that was written for 0.6.0, to a peer that ignores probes", () => {
+  const Get = Rpc.make("get", { reply: { value: Schema.Int } })
+
+  /** Returns a call to a peer that answers each request at once, except for the request with the number `lost`. */
+  const losing = Effect.fnUntraced(function* (lost: number) {
+    let requests = 0
+    const n0 = ({ body }: { body: { type: string } }) =>
+      Effect.sync(() => (body.type === "get" && ++requests !== lost ? { type: "get_ok", value: 1 } : undefined))
+    const { context } = yield* TestNode.services({ nodeIds: ["n0", "n1"], peers: { n0 } })
+    return (options?: CallOptions) =>
+      Effect.map(Context.get(context, Node).call(Get, NodeId.make("n0"), {}, options), ({ value }) => value)
+  })
+
+  it.effect("keeps its only retransmission, although an earlier call has just been answered", () =>
+    Effect.gen(function* () {
+      const call = (yield* losing(2))({ schedule: Schedule.spaced("1 second").pipe(Schedule.upTo({ times: 2 })) })
+      assert.deepStrictEqual(yield* withTime(Effect.all([call, call], { concurrency: 2 })), [1, 1])
+    })
+  )
+
+  it.effect("is resent if it reads for a store of the program's own, whose collection has long values", () =>
+    Effect.gen(function* () {
+      const get = yield* losing(1)
+      const kv = fromStore("own", { read: () => get(), write: () => Effect.void, cas: () => Effect.void })
+      const numbers = kv.collection({ key: Schema.String, value: Schema.Int, hasLongValues: true })
+      assert.strictEqual(yield* withTime(numbers.read("k")), 1)
     })
   )
 })

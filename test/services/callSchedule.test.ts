@@ -8,6 +8,7 @@ import * as Policy from "../../src/services/Policy.ts"
 import * as Deprecated from "../../src/deprecated/InheritedRetries.ts"
 import { settle } from "../support/services/settle.ts"
 import * as TestNode from "../support/services/TestNode.ts"
+import { unanswered } from "../support/services/unanswered.ts"
 
 const Ping = Rpc.make("ping", {})
 
@@ -60,12 +61,44 @@ describe("the schedule of a call", () => {
 
   it.effect.each([
     { resend: Schedule.spaced("1500 millis"), sent: [0, 1_500, 3_000] },
-    { resend: Schedule.duration("1 second"), sent: [0, 1_000] }
+    { resend: Schedule.duration("1 second"), sent: [0, 1_000] },
+    { resend: Schedule.concat(Schedule.duration("1 second"), Schedule.forever), sent: [0, 1_000] }
   ])("follows Policy.Resend until Policy.RpcTimeout in an idempotent effect: $sent", ({ resend, sent }) =>
     Effect.gen(function* () {
       const seen = yield* Effect.provideService(Deprecated.idempotent(call({})), Policy.Resend, resend)
       assert.deepStrictEqual(seen, { sent, ended: 4_000, error: "no reply to ping from n0 within 4s" })
     })
+  )
+})
+
+const second = "1 second"
+
+describe.each([
+  { name: "cron", schedule: Schedule.cron("*/2 * * * * *"), sent: [0, 2, 4, 6, 8] },
+  { name: "duration", schedule: Schedule.duration(second), sent: [0], ended: 1 },
+  { name: "duration(0)", schedule: Schedule.duration(0), sent: [0], ended: 4 },
+  { name: "during", schedule: Schedule.during(second), sent: [0], ended: 4 },
+  { name: "exponential", schedule: Schedule.exponential(second), sent: [0, 1, 3, 7] },
+  { name: "fibonacci", schedule: Schedule.fibonacci(second), sent: [0, 1, 2, 4, 7] },
+  { name: "fixed", schedule: Schedule.fixed("3 seconds"), sent: [0, 3, 6, 9] },
+  { name: "forever", schedule: Schedule.forever, sent: [0, 4, 8] },
+  { name: "max", schedule: Schedule.max([Schedule.recurs(2), Schedule.spaced(second)]), sent: [0, 1], ended: 2 },
+  { name: "min", schedule: Schedule.min([Schedule.recurs(1), Schedule.spaced("3 seconds")]), sent: [0, 4, 7] },
+  { name: "once", schedule: Schedule.once, sent: [0], ended: 4 },
+  { name: "recurs(0)", schedule: Schedule.recurs(0), sent: [0], ended: 4 },
+  { name: "recurs(2)", schedule: Schedule.recurs(2), sent: [0, 4], ended: 8 },
+  { name: "spaced", schedule: Schedule.spaced("3 seconds"), sent: [0, 3, 6, 9] },
+  { name: "spaced(0)", schedule: Schedule.spaced(0), sent: [0, 4, 8] },
+  { name: "windowed", schedule: Schedule.windowed("3 seconds"), sent: [0, 3, 6, 9] }
+])("Schedule.$name", ({ ended, schedule, sent }) => {
+  it.effect.each(["node", "store", "own store"] as const)("times the requests and the timeout at a %s", (caller) =>
+    Effect.map(unanswered(caller, schedule, 9_500), (seen) => assert.deepStrictEqual(seen, { sent, ended }))
+  )
+
+  it.effect("lets a healthy call succeed after one request", () =>
+    Effect.map(call({ schedule }, 100), (seen) =>
+      assert.deepStrictEqual(seen, { sent: [0], ended: 100, error: undefined })
+    )
   )
 })
 
