@@ -133,7 +133,7 @@ export const whileUnavailable: <Output>(schedule: Schedule.Schedule<Output>) => 
 export const unlessInvalid = (schedule: Retry): Retry =>
   Schedule.while(schedule, ({ input }) => input._tag !== "NotSupported" && input._tag !== "MalformedRequest")
 
-/** The steps of a call with this schedule: there is at least one, and a step without a delay lasts {@link RpcTimeout}. */
+/** The steps of a call with this schedule. There is at least one, and a step without a delay lasts `RpcTimeout`. */
 export const stepsOfCall = (schedule: Schedule.Schedule<unknown>): Schedule.Schedule<unknown> =>
   Schedule.fromStepWithMetadata(
     Effect.zipWith(Schedule.toStep(schedule), RpcTimeout, (step, timeout) => ({ attempt, input, now }) => {

@@ -35,8 +35,8 @@ export const retry = <A, E, R>(
 ): Effect.Effect<A, E, R> => Effect.retry(effect, monotonic(schedule))
 
 /**
- * The steps of a call's schedule that begin before a timeout. The last step lasts exactly until the timeout, and so does
- * a step without a delay.
+ * The steps of a call's schedule that begin before a timeout. The last step lasts exactly until the timeout, and so
+ * does a step without a delay.
  */
 export const endingAfter = (
   schedule: Schedule.Schedule<unknown>,

@@ -1,4 +1,4 @@
-/** The probe of a call that holds back: a short call to the same receiver. If it is answered first, the call was lost. */
+/** The probe of a call that holds back: a short, later call to the same receiver, whose reply shows a loss. */
 import { Duration, Effect, Schedule, Schema } from "effect"
 import { MessageId } from "../../protocol/Message.ts"
 import type { NodeId } from "../../protocol/NodeId.ts"
