@@ -57,17 +57,12 @@ const isRequested = (run: Run, { asked, place, value }: Access): boolean => {
 }
 
 /** The operations that write a register without having read it, by the key and the value. */
-const blindWritesOf = Function.memoize(({ calls }: Run): ReadonlyMap<string, ReadonlyArray<Call>> => {
+const blindWritesOf = Function.memoize(({ calls, workload }: Run): ReadonlyMap<string, ReadonlyArray<Call>> => {
   const byWrite = new Map<string, Array<Call>>()
   for (const call of calls) {
-    const { f, value } = call.invocation
-    const steps = (f === "txn" ? value : f === "write" ? [["w"].concat(value as never)] : []) as Array<Array<unknown>>
-    const read = new Set<unknown>()
-    for (const [kind, key, written] of steps) {
-      if (kind === "r") {
-        read.add(key)
-      } else if (kind === "w" && !read.has(key)) {
-        getOrInsert(byWrite, `${key} ${canonical(written)}`, () => []).push(call)
+    for (const { isBlind, key, value } of (workload.written ?? workload.rewritten)?.(call.invocation) ?? []) {
+      if (isBlind === true) {
+        getOrInsert(byWrite, `${key} ${canonical(value)}`, () => []).push(call)
       }
     }
   }

@@ -45,7 +45,10 @@ export const transactions = <const Write extends string>(
       : `a list of micro-operations such as ["${write}", 1, 2]`,
 
   written: ({ value }) =>
-    (value as Transaction<Write>["value"]).flatMap(([f, key, value]) => (f === write ? [{ key, value }] : [])),
+    (value as Transaction<Write>["value"]).flatMap(([f, key, value], at, steps) => {
+      const isBlind = f === "w" && !steps.some((step, before) => before < at && step[0] === "r" && step[1] === key)
+      return f === write ? [{ key, value, isBlind }] : []
+    }),
 
   generator: (options, random) => {
     const operations = uniqueWrites(random, options)

@@ -27,6 +27,8 @@ export interface Invocation {
 export interface Written {
   readonly key?: unknown
   readonly value: unknown
+  /** Whether the value is to replace that of a register, which the operation has not read before. */
+  readonly isBlind?: boolean
   /** Whether nodes send the value as a pair `[offset, value]`, whose offset must not be mistaken for the value. */
   readonly hasOffset?: true
 }
