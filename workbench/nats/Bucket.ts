@@ -3,7 +3,8 @@ import type { StreamAPI } from "@nats-io/jetstream"
 import { Context, Duration, Effect, Option, Predicate, Schedule, Schema, Stream } from "effect"
 import { parseJson } from "../../src/protocol/Json.ts"
 import * as Policy from "../../src/services/Policy.ts"
-import { Disconnected, fromClient, jetStream, Nats, type NatsError, NoAnswer, Refused, tooLong } from "./Nats.ts"
+import { jetStream, Nats } from "./Nats.ts"
+import { Disconnected, fromClient, type NatsError, NoAnswer, Refused, tooLong } from "./NatsError.ts"
 
 /** Definite: the key is not at the expected revision, or exists though it was to be created. */
 export class Conflict extends Schema.TaggedError<Conflict>()("Conflict", { text: Schema.String }) {
@@ -170,12 +171,15 @@ const replicate = Effect.fnUntraced(function* (name: string, replicas: number) {
 
 /**
  * Repeats an idempotent request until it is answered. The servers that store a new bucket must elect a leader first.
- * Until then they report a missing responder or bucket, or do not respond at all.
+ * Until then they report a missing responder or bucket, or do not respond at all. If another process has just created
+ * the bucket with other options, the next attempt finds and opens it.
  */
 const untilAnswered = Effect.fnUntraced(function* <A>(ask: Effect.Effect<A, NatsError, Nats>) {
   const { isConnected } = yield* Nats
   const longest = Duration.toMillis(yield* Policy.RpcTimeout)
-  const asked = Effect.mapError(ask, (error) => (isMissing(error) ? new Disconnected({ text: error.text }) : error))
+  const asked = Effect.mapError(ask, (error) =>
+    isMissing(error) || isTaken(error) ? new Disconnected({ text: error.text }) : error
+  )
   const attempt = Schedule.CurrentMetadata.use(({ attempt }) =>
     Effect.timeoutOrElse(asked, {
       duration: patience(attempt),
@@ -188,6 +192,9 @@ const untilAnswered = Effect.fnUntraced(function* <A>(ask: Effect.Effect<A, Nats
   )
   return yield* Effect.retry(attempt, retries)
 })
+
+/** Whether a bucket was not created because it exists with other options. */
+const isTaken = (error: NatsError): boolean => error._tag === "Refused" && error.code === 10058
 
 /** The milliseconds that an attempt waits for its answer. They double with each retry. */
 const patience = (retries: number): number => 200 * 2 ** retries

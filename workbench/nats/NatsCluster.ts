@@ -188,5 +188,5 @@ const difference = (candidate: Candidate, record: ClusterRecord): string | undef
   }
   return candidate.replicas === undefined || candidate.replicas === replicas
     ? undefined
-    : `is on ${replicas} of the servers, not ${candidate.replicas}`
+    : `is on ${replicas} of the servers, not ${candidate.replicas}, because the node that created it had no --replicas ${candidate.replicas}`
 }

@@ -10,7 +10,8 @@ import { NodeId } from "../../src/protocol/NodeId.ts"
 import { encodeMessage } from "../../src/protocol/Line.ts"
 import { Transport } from "../../src/services/transport/Transport.ts"
 import { type ClusterName, subject } from "./NatsCluster.ts"
-import { Nats, type NatsError } from "./Nats.ts"
+import { Nats } from "./Nats.ts"
+import type { NatsError } from "./NatsError.ts"
 import * as Parts from "./Parts.ts"
 
 /** A setting that a test can change, and the report that the test receives with each change. */

@@ -16,7 +16,8 @@ import * as Bucket from "./Bucket.ts"
 import * as NatsCluster from "./NatsCluster.ts"
 import * as NatsFaults from "./NatsFaults.ts"
 import * as Lease from "./Lease.ts"
-import { acquireWhenReady, Disconnected, Nats } from "./Nats.ts"
+import { acquireWhenReady, Nats } from "./Nats.ts"
+import { Disconnected } from "./NatsError.ts"
 import * as NatsStores from "./NatsStores.ts"
 import * as NatsTransport from "./NatsTransport.ts"
 
@@ -84,12 +85,18 @@ export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
       text: `the cluster ${cluster} has no node ${node}, only ${nodes.join(", ")}`
     })
   }
+  const { closed, connection, remind } = yield* Nats
+  if (replicas === 1 && candidate.replicas === undefined && connection.info?.cluster !== undefined) {
+    yield* remind(
+      `The stores of ${cluster} are on only one of the servers`,
+      "for more, remove the cluster and pass --replicas 3 to every node; --replicas 1 hides this warning"
+    )
+  }
   yield* NatsStores.replicate(cluster, replicas)
   const lease = yield* Lease.take(cluster, nodes, node).pipe(Effect.provideService(Bucket.Replicas, replicas))
   yield* Effect.raceFirst(prepare(lease.node), lease.lost)
   const network = whileHeld(lease, yield* NatsTransport.make(cluster, lease.node))
   const transport = yield* NatsFaults.makeTransport(cluster, lease.node, network)
-  const { closed } = yield* Nats
   return {
     ...lease,
     replicas,

@@ -13,8 +13,8 @@
  * compare-and-set that succeeds needs no confirmation, since its write checks the revision.
  *
  * One server is linearizable as long as its disk keeps its data. It acknowledges before it syncs (nats-server issue
- * 7564), so a power failure may lose the last seconds; a crash of its process does not. Three servers have lost writes
- * when killed during changes of membership (7545, 6888), and split (7567).
+ * 7564), so without `sync_interval: always` a power failure may lose two minutes of writes; a crash of its process does
+ * not. `workbench/docs/clusters.md` lists the known problems of several servers.
  */
 import { createHash } from "node:crypto"
 import { Effect, Layer, Option, Order, Predicate, Schedule, type Schema } from "effect"
@@ -31,7 +31,8 @@ import type { Stores } from "../../src/services/node/NodeProgram.ts"
 import * as GroupCommit from "../../src/services/shared/GroupCommit.ts"
 import * as Bucket from "./Bucket.ts"
 import * as NatsCluster from "./NatsCluster.ts"
-import { acquireWhenReady, Nats, type NatsError, tooLong } from "./Nats.ts"
+import { acquireWhenReady, Nats } from "./Nats.ts"
+import { type NatsError, tooLong } from "./NatsError.ts"
 import * as NatsTransport from "./NatsTransport.ts"
 
 /**

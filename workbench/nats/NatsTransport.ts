@@ -18,7 +18,8 @@ import * as Parts from "./Parts.ts"
  */
 export const make = Effect.fnUntraced(function* (cluster: ClusterName, address: NodeId, group?: string) {
   const { connection, subscribe } = yield* Nats
-  const incoming = yield* subscribe(subject(cluster, "to", address), group)
+  const shared = group === undefined ? undefined : { name: group, isForAll: Parts.isLaterPart }
+  const incoming = yield* subscribe(subject(cluster, "to", address), shared)
 
   /** Fails if the message or its address is too long. */
   const publish = (message: Message): Result.Result<void, unknown> => {

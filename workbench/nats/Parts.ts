@@ -44,20 +44,18 @@ export const publish = (connection: NatsConnection, subject: string, text: strin
 export const joiner = (): ((message: Msg) => string | undefined) => {
   const incomplete = new Map<string, Array<Uint8Array>>()
   return (message) => {
-    const { data } = message
-    // Other messages are JSON objects.
-    if (data[0] !== firstByte) {
+    const part = partOf(message)
+    if (part === undefined) {
       return message.string()
     }
-    const end = data.indexOf(newline)
-    const [, id = "", index, count] = Buffer.from(data.subarray(0, end)).toString().split(" ")
+    const { bytes, count, id, index } = part
     const parts = incomplete.get(id) ?? []
     incomplete.delete(id)
-    if (Number(index) !== parts.length) {
+    if (index !== parts.length) {
       return undefined
     }
-    parts.push(data.subarray(end + 1))
-    if (parts.length === Number(count)) {
+    parts.push(bytes)
+    if (parts.length === count) {
       return Buffer.concat(parts).toString()
     }
     incomplete.set(id, parts)
@@ -66,6 +64,22 @@ export const joiner = (): ((message: Msg) => string | undefined) => {
     }
     return undefined
   }
+}
+
+/**
+ * Whether a message is a part, but not the first. If several processes share a subject, each of them must receive these
+ * parts. Only the process that has received the first part joins them, and the others drop them.
+ */
+export const isLaterPart = (message: Msg): boolean => (partOf(message)?.index ?? 0) > 0
+
+const partOf = ({ data }: Msg) => {
+  // Other messages are JSON objects.
+  if (data[0] !== firstByte) {
+    return undefined
+  }
+  const end = data.indexOf(newline)
+  const [, id = "", index, count] = Buffer.from(data.subarray(0, end)).toString().split(" ")
+  return { id, index: Number(index), count: Number(count), bytes: data.subarray(end + 1) }
 }
 
 /** All parts but the last of a message have the same length. */

@@ -10,7 +10,8 @@
 import { Deferred, Effect, Schedule } from "effect"
 import * as Policy from "../../src/services/Policy.ts"
 import * as Bucket from "./Bucket.ts"
-import { Nats, NoAnswer } from "./Nats.ts"
+import { Nats } from "./Nats.ts"
+import { NoAnswer } from "./NatsError.ts"
 
 /** Watches the buckets that are opened with its `observer`. */
 export const make = Effect.gen(function* () {

@@ -2,7 +2,8 @@
 import type { JsMsg } from "@nats-io/jetstream"
 import { Context, Duration, Effect, Schema, Stream } from "effect"
 import * as Policy from "../../src/services/Policy.ts"
-import { fromClient, jetStream, Nats, type NatsError, NoAnswer, Refused } from "./Nats.ts"
+import { jetStream, Nats } from "./Nats.ts"
+import { fromClient, type NatsError, NoAnswer, Refused } from "./NatsError.ts"
 
 /** How long an item stays with a worker that sends no heartbeat. Workers send heartbeats three times as often. */
 export const HoldTime = Context.Reference<Duration.Duration>("glomers/nats/WorkQueue/HoldTime", {

@@ -10,11 +10,11 @@ import * as Settings from "../../nats/Settings.ts"
 import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import { checked, nodeCount, whole } from "./CommonFlags.ts"
 
-const expected = "the URL of a NATS server, such as nats://127.0.0.1:4222"
 const address = Flag.mapEffect((url: string) =>
   Effect.mapError(
-    Effect.fromOption(Settings.parse(url)),
-    () => new CliError.InvalidValue({ option: "transport", value: Settings.withoutLogin(url), expected, kind: "flag" })
+    Effect.fromResult(Settings.parse(url)),
+    (expected) =>
+      new CliError.InvalidValue({ option: "transport", value: Settings.withoutLogin(url), expected, kind: "flag" })
   )
 )
 
@@ -73,12 +73,14 @@ export const orUsual = Effect.fnUntraced(function* (named: Option.Option<Setting
   return Option.isSome(named) || Option.isNone(url)
     ? Option.getOrElse(named, () => Settings.local)
     : // The URL is not printed, as it may contain a password.
-      yield* Effect.mapError(read(url.value), () => cannotRun(`NATS_URL is not ${expected}`))
+      yield* Effect.mapError(Effect.fromResult(Settings.parse(url.value)), (expected) =>
+        cannotRun(`NATS_URL is not ${expected}`)
+      )
 })
 
 /** Parses a URL that does not come from a flag. */
 export const read = (url: string): Effect.Effect<Settings.Address, CannotRun> =>
-  Effect.mapError(Effect.fromOption(Settings.parse(url)), () =>
+  Effect.mapError(Effect.fromResult(Settings.parse(url)), (expected) =>
     cannotRun(`expected ${expected}, got ${Settings.withoutLogin(url)}`)
   )
 
@@ -112,15 +114,19 @@ export const login = {
 export interface Login extends Command.Command.Config.Infer<typeof login> {}
 
 /**
- * Runs a command with a connection to a server. Its errors become `CannotRun`, as does a refused login.
- * A missing server is an error too, unless the command `waits`.
+ * Runs a command with a connection to a server. Its errors become `CannotRun`, as does a refused login or
+ * subscription. A missing server is an error too, unless the command `waits`.
  */
 export const connected =
   (address: Settings.Address, login: Login, options?: Options) =>
   <A, E extends { readonly message: string }, R>(
     command: Effect.Effect<A, E, R | Nats>
   ): Effect.Effect<A, CannotRun, Exclude<R, Nats> | FileSystem.FileSystem> =>
-    Effect.mapError(Effect.provide(command, layer(address, login, options)), CannotRun.because)
+    command.pipe(
+      Effect.raceFirst(Nats.use(({ closed }) => closed)),
+      Effect.provide(layer(address, login, options)),
+      Effect.mapError(CannotRun.because)
+    )
 
 /** A connection to a server. Fails with `CannotRun` if the server does not answer or refuses the login. */
 export const layer = (

@@ -3,7 +3,8 @@
  * queues on a NATS server.
  */
 import { Clock, Console, Duration, Effect, Queue, Schema } from "effect"
-import { type Nats, type NatsError, retryWhileAway } from "../../nats/Nats.ts"
+import { type Nats, retryWhileAway } from "../../nats/Nats.ts"
+import type { NatsError } from "../../nats/NatsError.ts"
 import * as WorkQueue from "../../nats/WorkQueue.ts"
 import { fromText } from "../../data/ExactNumber.ts"
 import { TestPlan } from "../../plan/TestPlan.ts"

@@ -2,7 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { JetStreamApiError } from "@nats-io/jetstream"
 import { Duration, Effect, Option, Schedule, Schema } from "effect"
 import * as Bucket from "../../nats/Bucket.ts"
-import { fromClient, Nats } from "../../nats/Nats.ts"
+import { Nats } from "../../nats/Nats.ts"
+import { fromClient } from "../../nats/NatsError.ts"
 import * as NatsServer from "../support/nats/NatsServer.ts"
 
 describe.skipIf(!NatsServer.isInstalled)("Bucket", () => {
@@ -22,6 +23,20 @@ describe.skipIf(!NatsServer.isInstalled)("Bucket", () => {
       yield* bucket.update("a", 4, 0)
       yield* bucket.write("b", 5)
       assert.sameMembers([...(yield* bucket.keys)], ["a", "b"])
+    }).pipe(Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("is opened by two processes at once, although they would create it differently", () =>
+    Effect.gen(function* () {
+      // The first bucket loads the library, so both requests for the second leave before either is answered.
+      yield* Bucket.open("first", Schema.Int)
+      const [one, other] = yield* Effect.forEach(
+        [true, false],
+        (readsAnywhere) => Bucket.open("numbers", Schema.Int, { readsAnywhere }),
+        { concurrency: "unbounded" }
+      )
+      yield* one.write("a", 1)
+      assert.strictEqual(Option.getOrThrow(yield* other.read("a")).value, 1)
     }).pipe(Effect.provide(NatsServer.layerConnected))
   )
 

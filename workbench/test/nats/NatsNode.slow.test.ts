@@ -8,6 +8,7 @@ import * as NatsStores from "../../nats/NatsStores.ts"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { echo } from "../../../test/support/services/testChallenges.ts"
+import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
 import * as NatsServer from "../support/nats/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
@@ -23,6 +24,10 @@ const serversOfStore = Effect.gen(function* () {
   const info = yield* (yield* Nats).request(() => api.streams.get(stream).then((found) => found.info()))
   return info.cluster!
 })
+
+/** Joins the cluster with this value of `--replicas`, and leaves it again. */
+const join = (replicas?: number) =>
+  retryWhileAway(Effect.scoped(NatsNode.join({ cluster, candidate: { ...candidate, replicas } })))
 
 describe.skipIf(!NatsServer.isInstalled).concurrent("a cluster on three servers", () => {
   it.live("starts with all nodes at once, and continues without one server", () =>
@@ -41,13 +46,25 @@ describe.skipIf(!NatsServer.isInstalled).concurrent("a cluster on three servers"
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerThreeConnected))
   )
 
+  it.live("warns of a single replica unless --replicas asks for it, and refuses a node that asks for more", () =>
+    Effect.gen(function* () {
+      const { entries, layer } = LogRecorder.make()
+      const warnings = () => entries.filter(({ text }) => text.includes("on only one of the servers"))
+      yield* Effect.provide(join(1), layer)
+      assert.isEmpty(warnings())
+      yield* Effect.provide(join(), layer)
+      assert.isNotEmpty(warnings())
+      assert.match((yield* Effect.flip(join(3))).text, /not 3, because the node that created it had no --replicas 3/)
+    }).pipe(Effect.provide(NatsServer.layerThreeConnected))
+  )
+
   it.live("adds replicas to a store that was created first, whose leader then answers no read without them", () =>
     Effect.gen(function* () {
       const { pids } = yield* NatsServer.NatsServer
       const { isConnected } = yield* Nats
       const { read, write } = yield* retryWhileAway(NatsStores.store(cluster, "lin-kv"))
       yield* eventually(write("k", 1))
-      yield* retryWhileAway(Effect.scoped(NatsNode.join({ cluster, candidate })))
+      yield* join(3)
       assert.strictEqual(yield* eventually(read("k")), 1)
       const { replicas: followers = [] } = yield* eventually(serversOfStore)
       assert.lengthOf(followers, 2)

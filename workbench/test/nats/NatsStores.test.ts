@@ -1,15 +1,18 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Effect, Option } from "effect"
+import { Array, Duration, Effect, Option, Queue } from "effect"
 import * as NatsCluster from "../../nats/NatsCluster.ts"
 import { ClusterName } from "../../nats/NatsCluster.ts"
-import { Disconnected, Nats } from "../../nats/Nats.ts"
+import { Nats } from "../../nats/Nats.ts"
+import { Disconnected } from "../../nats/NatsError.ts"
 import * as NatsNode from "../../nats/NatsNode.ts"
 import * as NatsStores from "../../nats/NatsStores.ts"
 import * as Bucket from "../../nats/Bucket.ts"
 import { Json } from "../../../src/protocol/Json.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import { Timestamp } from "../../../src/protocol/Services.ts"
+import { KeyValue, Timestamp } from "../../../src/protocol/Services.ts"
 import { fromStore } from "../../../src/services/kv/Kv.ts"
+import * as Policy from "../../../src/services/Policy.ts"
+import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
 import * as NatsServer from "../support/nats/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
@@ -32,6 +35,31 @@ describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
         last = Math.max(...together)
       }
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("answer each request in parts exactly once, if three processes serve them", () =>
+    Effect.gen(function* () {
+      const { entries, layer } = LogRecorder.make()
+      yield* Effect.replicateEffect(Effect.forkScoped(Effect.provide(NatsStores.serve(cluster), layer)), 3)
+      const areUp = () => entries.filter(({ text }) => text.includes("are up")).length === 3
+      yield* Effect.repeat(Effect.sleep("10 millis"), { until: areUp })
+      const client = yield* NatsNode.makeClient(cluster)
+      const replies = yield* (yield* Nats).subscribe(NatsCluster.subject(cluster, "to", client.id))
+      // A request with this key has three parts.
+      const key = "k".repeat(10_000)
+      for (const from of Array.range(0, 19)) {
+        yield* client.call(KeyValue.cas, NodeId.make("lin-kv"), { key, from, to: from + 1, create_if_not_exists: true })
+      }
+      assert.deepStrictEqual(yield* client.call(KeyValue.read, NodeId.make("lin-kv"), { key }), { value: 20 })
+      assert.deepStrictEqual(
+        (yield* Queue.takeN(replies, 21)).map((reply) => reply.json().body.type),
+        [...Array.replicate("cas_ok", 20), "read_ok"]
+      )
+    }).pipe(
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConfigured("max_payload: 4096")),
+      Effect.provideService(Policy.RpcTimeout, Duration.seconds(30))
+    )
   )
 
   it.live.each([

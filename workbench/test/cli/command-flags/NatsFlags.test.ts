@@ -4,7 +4,6 @@ import { ConfigProvider, Effect, Option } from "effect"
 import { Command } from "effect/cli"
 import * as NatsFlags from "../../../cli/command-flags/NatsFlags.ts"
 import { Nats } from "../../../nats/Nats.ts"
-import * as Settings from "../../../nats/Settings.ts"
 import * as NatsServer from "../../support/nats/NatsServer.ts"
 
 /** Connects as a command with these arguments and this environment would. */
@@ -49,6 +48,32 @@ describe("the flags of a NATS server", () => {
   )
 
   describe.skipIf(!NatsServer.isInstalled)("of a real server", () => {
+    it.live("refuse a list in which only some addresses ask for TLS, instead of logging in without it", () =>
+      Effect.gen(function* () {
+        const { url } = yield* NatsServer.NatsServer
+        const list = [url, url.replace("nats:", "tls:")]
+        for (const NATS_URL of [list.join(), list.toReversed().join()]) {
+          const error = yield* Effect.flip(connect([], { NATS_URL, NATS_USER: "ada", NATS_PASSWORD: "secret" }))
+          assert(error._tag === "ShowHelp")
+          assert.include(error.errors[0].message, "all use tls:// or all use nats://")
+        }
+      }).pipe(Effect.provide(NatsServer.layer(["--user", "ada", "--pass", "secret"])))
+    )
+
+    it.live("end a command that waits for replies whose subscription the server has refused", () =>
+      Effect.gen(function* () {
+        const { url } = yield* NatsServer.configured("max_subscriptions: 1")
+        // The second subscription is the client's own, for the replies to all requests.
+        const command = Effect.gen(function* () {
+          const { request, subscribe } = yield* Nats
+          yield* subscribe("questions")
+          yield* request((connection) => connection.request("questions", "", { timeout: 30_000 }))
+        })
+        const error = yield* Effect.flip(NatsFlags.connected(NatsServer.addressOf(url), {})(command))
+        assert.include(error.message, "maximum subscriptions exceeded")
+      }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+    )
+
     it.live("fall back to the environment, and print no secrets", () =>
       Effect.gen(function* () {
         const { url } = yield* NatsServer.NatsServer
@@ -57,7 +82,7 @@ describe("the flags of a NATS server", () => {
         yield* connect(["--nats-password", "secret"], { NATS_URL: url, NATS_USER: "ada", NATS_PASSWORD: "wrong" })
         const error = yield* Effect.flip(connect(["--transport", url], { NATS_USER: "ada", NATS_PASSWORD: "wrong" }))
         assert.strictEqual(error._tag, "CannotRun")
-        assert.include(error.message, Settings.show(Option.getOrThrow(Settings.parse(url))))
+        assert.include(error.message, url)
         assert.notInclude(error.message, "wrong")
       }).pipe(Effect.provide(NatsServer.layer(["--user", "ada", "--pass", "secret"])))
     )

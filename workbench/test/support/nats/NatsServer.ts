@@ -11,20 +11,9 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process"
 import { type AddressInfo, createServer, type Server } from "node:net"
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import {
-  Array,
-  Context,
-  Duration,
-  Effect,
-  FileSystem,
-  Layer,
-  Option,
-  References,
-  Result,
-  Schedule,
-  Schema
-} from "effect"
-import { Nats, ReconnectWait } from "../../../nats/Nats.ts"
+import { Array, Context, Duration, Effect, FileSystem, Layer, References, Result, Schedule, Schema } from "effect"
+import { ReconnectWait } from "../../../nats/connect.ts"
+import { Nats } from "../../../nats/Nats.ts"
 import * as Settings from "../../../nats/Settings.ts"
 
 /** Debian installs it in a folder that is only in root's `PATH`. */
@@ -59,6 +48,17 @@ export class NatsServer extends Context.Service<
 
 /** Starts a server, with optional further arguments, and kills it when the scope closes. */
 export const layer = (args: ReadonlyArray<string> = []): Layer.Layer<NatsServer> => Layer.orDie(layerOrExited(args))
+
+/** Starts a server, possibly one of several that do not know each other, and kills it when the scope closes. */
+export const make = (args: ReadonlyArray<string> = []) => Effect.map(Layer.build(layer(args)), Context.get(NatsServer))
+
+/** Like {@link make}, with the text of a configuration file. */
+export const configured = Effect.fnUntraced(function* (configuration: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const file = yield* fileSystem.makeTempFileScoped()
+  yield* fileSystem.writeFileString(file, configuration)
+  return { ...(yield* make(["-c", file])), file }
+}, Effect.provide(NodeServices.layer))
 
 /** The server ended before it accepted connections, for instance because its port was taken. */
 class Exited extends Schema.TaggedError<Exited>()("Exited", { message: Schema.String }) {}
@@ -97,36 +97,41 @@ const layerOrExited = (args: ReadonlyArray<string>): Layer.Layer<NatsServer, Exi
 
 /**
  * A cluster of three servers. `kill` kills the next of them each time, and `start` restarts it. JetStream stores data
- * on all of them only if asked to.
+ * on all of them only if asked to. They must know each other's ports before they start. Another process can take such a
+ * port in the meantime, and the servers then start again on other ports.
  */
-const layerThree: Layer.Layer<NatsServer, Exited> = Layer.effect(
-  NatsServer,
-  Effect.gen(function* () {
-    const routes = (yield* freePorts(3)).map((port) => `nats://127.0.0.1:${port}`)
-    const servers = yield* Effect.forEach(
-      routes,
-      (route, index) => {
-        const name = ["-n", `s${index}`, "--cluster_name", "three", "--cluster", route, "--routes", routes.join(",")]
-        return Effect.map(Layer.build(layerOrExited(name)), Context.get(NatsServer))
-      },
-      { concurrency: "unbounded" }
-    )
-    let next = 0
-    const current = (act: (server: NatsServer["Service"]) => Effect.Effect<void>) =>
-      Effect.suspend(() => act(servers[next % servers.length]!))
-    return NatsServer.of({
-      url: servers.map(({ url }) => url).join(","),
-      pids: servers.flatMap(({ pids }) => pids),
-      kill: current(({ kill }) => kill),
-      freeze: current(({ freeze }) => freeze),
-      start: Effect.andThen(
-        current(({ start }) => start),
-        Effect.sync(() => void next++)
-      ),
-      backUp: Effect.die("each server of a cluster has a folder of its own")
+export const layerThree = (args: ReadonlyArray<string> = []): Layer.Layer<NatsServer> =>
+  Layer.effectContext(Layer.build(layerThreeOrExited(args)).pipe(Effect.retry({ times: 3 }), Effect.orDie))
+
+const layerThreeOrExited = (args: ReadonlyArray<string>): Layer.Layer<NatsServer, Exited> =>
+  Layer.effect(
+    NatsServer,
+    Effect.gen(function* () {
+      const routes = (yield* freePorts(3)).map((port) => `nats://127.0.0.1:${port}`)
+      const servers = yield* Effect.forEach(
+        routes,
+        (route, index) => {
+          const name = ["-n", `s${index}`, "--cluster_name", "three", "--cluster", route, "--routes", routes.join(",")]
+          return Effect.map(Layer.build(layerOrExited([...name, ...args])), Context.get(NatsServer))
+        },
+        { concurrency: "unbounded" }
+      )
+      let next = 0
+      const current = (act: (server: NatsServer["Service"]) => Effect.Effect<void>) =>
+        Effect.suspend(() => act(servers[next % servers.length]!))
+      return NatsServer.of({
+        url: servers.map(({ url }) => url).join(","),
+        pids: servers.flatMap(({ pids }) => pids),
+        kill: current(({ kill }) => kill),
+        freeze: current(({ freeze }) => freeze),
+        start: Effect.andThen(
+          current(({ start }) => start),
+          Effect.sync(() => void next++)
+        ),
+        backUp: Effect.die("each server of a cluster has a folder of its own")
+      })
     })
-  })
-)
+  )
 
 /** Free ports of the loopback interface. */
 const freePorts = Effect.fnUntraced(function* (count: number) {
@@ -144,24 +149,26 @@ const freePorts = Effect.fnUntraced(function* (count: number) {
   return yield* Effect.scoped(ports)
 })
 
+/** The address of a valid URL. */
+export const addressOf = (url: string): Settings.Address => Result.getOrThrow(Settings.parse(url))
+
 /** A connection to the test's server. */
-const layerConnection = Layer.unwrap(
-  Effect.map(NatsServer, ({ url }) => Nats.layer({ address: Option.getOrThrow(Settings.parse(url)) }))
-).pipe(Layer.provide([NodeServices.layer, Layer.succeed(ReconnectWait, Duration.millis(20))]), Layer.orDie)
+const layerConnection = Layer.unwrap(Effect.map(NatsServer, ({ url }) => Nats.layer({ address: addressOf(url) }))).pipe(
+  Layer.provide([NodeServices.layer, Layer.succeed(ReconnectWait, Duration.millis(20))]),
+  Layer.orDie
+)
 
 /** A server, and a connection to it. Lost connections are not logged, since tests cause them on purpose. */
 export const layerConnected = connected(layer())
 
-/** Like {@link layerConnected}, with a store that is full after 1 MB. */
-export const layerSmall = connected(layer(["-c", `${import.meta.dirname}/small.conf`]))
+/** Like {@link layerConnected}, with the text of a configuration file. */
+export const layerConfigured = (configuration: string) => connected(Layer.effect(NatsServer, configured(configuration)))
 
-/**
- * Like {@link layerConnected}, with three servers. They must know each other's ports before they start. Another process
- * can take such a port in the meantime, and the servers then start again on other ports.
- */
-export const layerThreeConnected = connected(
-  Layer.effectContext(Layer.build(layerThree).pipe(Effect.retry({ times: 3 }), Effect.orDie))
-)
+/** Like {@link layerConnected}, with a store that is full after 1 MB. */
+export const layerSmall = layerConfigured("jetstream { max_file_store: 1MB }")
+
+/** Like {@link layerConnected}, with three servers. */
+export const layerThreeConnected = connected(layerThree())
 
 function connected(server: Layer.Layer<NatsServer>) {
   return Layer.provideMerge(layerConnection, Layer.merge(server, Layer.succeed(References.MinimumLogLevel, "Error")))

@@ -29,7 +29,10 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       const up = yield* start(["cluster", "up", "5b", "--nodes", "3", "--cluster", "demo", "--transport", url])
       // The signal lets the command stop its nodes, which it cannot do if it is killed.
       yield* Effect.addFinalizer(() => Effect.andThen(up.signal("SIGTERM"), up.ending))
-      assert.match(yield* up.line, /run its command there, with an address of this machine for 127\.0\.0\.1:$/)
+      assert.match(
+        yield* up.line,
+        /run its command there, with an address of this machine for 127\.0\.0\.1 in --transport:$/
+      )
       assert.strictEqual(
         (yield* up.line).trim(),
         `glomers node 5b --strategy sharded --transport ${url} --cluster demo --node n0`

@@ -1,0 +1,170 @@
+/** Makes the first connection to one of the listed servers, with its login and its TLS. */
+import type { PeerCertificate } from "node:tls"
+import type { NodeConnectionOptions, Server } from "@nats-io/transport-node"
+import { Array, Context, Duration, Effect, FileSystem, Predicate, Random, Record, Redacted, Result } from "effect"
+import { Disconnected, fromClient, type NatsError, Refused } from "./NatsError.ts"
+import * as Settings from "./Settings.ts"
+
+/** The minimum time before the client tries to reconnect. */
+export const ReconnectWait = Context.Reference<Duration.Duration>("glomers/nats/connect/ReconnectWait", {
+  defaultValue: () => Duration.millis(250)
+})
+
+/** The interval of pings. After two without an answer the connection is considered lost. */
+export const Heartbeat = Context.Reference<Duration.Duration>("glomers/nats/connect/Heartbeat", {
+  defaultValue: () => Duration.seconds(5)
+})
+
+/** The maximum time that connecting to one server and logging in may take. */
+export const ConnectTimeout = Context.Reference<Duration.Duration>("glomers/nats/connect/ConnectTimeout", {
+  defaultValue: () => Duration.seconds(5)
+})
+
+/**
+ * Tries the servers in a random order, and returns the first connection, which may later move to any of them. The error
+ * has the reason of each server, and is `Disconnected` only if all servers are absent.
+ *
+ * The client could try the list itself, but it would report only the last server's error, and forget the servers that
+ * were down. Its option `waitOnFirstConnect` cannot be interrupted, and hides lasting errors such as a wrong certificate.
+ */
+export const connect = Effect.fnUntraced(function* (settings: Settings.Settings) {
+  const { address } = settings
+  const options = yield* optionsOf(settings)
+  const failures: Array<Failure> = []
+  for (const server of yield* Random.shuffle(address.servers)) {
+    const result = yield* Effect.result(connectTo(server, address, options))
+    if (Result.isFailure(result)) {
+      failures.push({ server, error: explain(result.failure, options) })
+      continue
+    }
+    const connection = result.success
+    const known = connection.getServers().map(({ listen }) => listen)
+    if (!address.servers.every((listed) => known.includes(listed))) {
+      connection.setServers(Array.union(known, address.servers))
+    }
+    const refusals = failures.filter(isLasting)
+    if (refusals.length > 0) {
+      yield* Effect.logWarning(`Connected to another server, because of ${describe(address, refusals)}`)
+    }
+    return connection
+  }
+  const text = describe(address, failures)
+  return yield* failures.some(isLasting) ? new Refused({ text, code: 0 }) : new Disconnected({ text })
+})
+
+/** Connects to one listed server, or to a server that it announces. Fails with the client's error for the listed one. */
+const connectTo = Effect.fnUntraced(function* (
+  server: string,
+  address: Settings.Address,
+  options: NodeConnectionOptions
+) {
+  const client = yield* Effect.promise(() => import("@nats-io/transport-node"))
+  const { checkServerIdentity } = yield* Effect.promise(() => import("node:tls"))
+  // The client does not tell Node.js which IP address it has dialled, so Node.js would expect the name `localhost`.
+  let dialled: Server | undefined
+  const tls = options.tls && {
+    ...options.tls,
+    checkServerIdentity: (_: string, certificate: PeerCertificate) =>
+      checkServerIdentity(expectedHost(dialled!, address), certificate)
+  }
+  // The client calls this function before each attempt, even the first, and dials the server that it returns.
+  const reconnectToServer = ([next]: ReadonlyArray<Server>) => (dialled = next!)
+  const attempt = (ignoreClusterUpdates: boolean) =>
+    Effect.tryPromise({
+      try: () =>
+        client.connect({ ...options, ...(tls && { tls }), servers: server, reconnectToServer, ignoreClusterUpdates }),
+      catch: (cause) => (cause instanceof Error ? cause : new Error(String(cause)))
+    })
+  // A server announces others even if it refuses the login, and the error of the last one would hide that refusal.
+  return yield* Effect.catchIf(
+    attempt(false),
+    () => dialled?.gossiped === true,
+    () => attempt(true)
+  )
+})
+
+/** A server that is announced by its IP address, and is not listed, must have the name of the server that announced it. */
+const expectedHost = ({ hostname, listen, tlsName }: Server, { servers }: Settings.Address): string =>
+  servers.includes(listen) || tlsName === "" || !/^[\d.]+$|:/.test(hostname) ? hostname : tlsName
+
+/** The client's options for all servers. Reads the files of the settings. */
+const optionsOf = Effect.fnUntraced(function* (settings: Settings.Settings) {
+  const { address, ca, cert, creds, key } = settings
+  const fileSystem = yield* FileSystem.FileSystem
+  const { credsAuthenticator } = yield* Effect.promise(() => import("@nats-io/transport-node"))
+
+  const read = (flag: string, file: string) =>
+    Effect.mapError(
+      fileSystem.readFile(file),
+      () => new Refused({ text: `--nats-${flag}: the file ${file} cannot be read`, code: 0 })
+    )
+  const login = Effect.fnUntraced(function* (file: string) {
+    const authenticator = credsAuthenticator(yield* read("creds", file))
+    // Otherwise the client would report this only when it logs in, and without the name of the file.
+    const text = `--nats-creds: the file ${file} has no credentials of NATS`
+    yield* Effect.try({ try: () => authenticator(""), catch: () => new Refused({ text, code: 0 }) })
+    return authenticator
+  })
+  const { password = address.password, token = address.token, user = address.user } = settings
+  yield* Effect.forEach(Object.entries({ ca, cert, key }), ([flag, file]) => (file ? read(flag, file) : Effect.void))
+  const tls = { ...(ca && { caFile: ca }), ...(cert && { certFile: cert }), ...(key && { keyFile: key }) }
+  return {
+    maxReconnectAttempts: -1,
+    reconnectTimeWait: Duration.toMillis(yield* ReconnectWait),
+    pingInterval: Duration.toMillis(yield* Heartbeat),
+    timeout: Duration.toMillis(yield* ConnectTimeout),
+    noAsyncTraces: true,
+    ...(user !== undefined && { user }),
+    ...(password && { pass: Redacted.value(password) }),
+    ...(token && { token: Redacted.value(token) }),
+    ...(creds !== undefined && { authenticator: yield* login(creds) }),
+    ...((address.isEncrypted || Object.keys(tls).length > 0) && { tls })
+  } satisfies NodeConnectionOptions
+})
+
+/** The reason why a listed server gave no connection. */
+interface Failure {
+  readonly server: string
+  readonly error: NatsError
+}
+
+const isLasting = ({ error }: Failure): boolean => error._tag !== "Disconnected"
+
+/** One line for each reason, which begins with the servers that have it, in the order of their list. */
+const describe = (address: Settings.Address, failures: ReadonlyArray<Failure>): string => {
+  const listed = address.servers.flatMap((server) => failures.find((failure) => failure.server === server) ?? [])
+  return Record.collect(
+    Array.groupBy(listed, ({ error }) => error.text),
+    (reason, same) => `${Settings.show({ ...address, servers: same.map(({ server }) => server) })}: ${reason}`
+  ).join("\n")
+}
+
+/** Converts the client's error for one server. It is `Disconnected` if the server may be absent only for now. */
+const explain = (cause: Error, { tls }: NodeConnectionOptions): NatsError => {
+  const error = fromClient(cause)
+  const handshakeFirst = "have handshake_first: true, which must be auto for glomers"
+  // The client does not notice that a server closes the connection after its greeting.
+  if (cause.name === "TimeoutError") {
+    const certificate =
+      tls?.certFile === undefined
+        ? "ask for the certificate of a client: pass --nats-cert and --nats-key"
+        : "refuse the certificate of --nats-cert"
+    const guesses = [...(tls ? [certificate, handshakeFirst] : []), "have reached its max_connections"]
+    return new Disconnected({ text: `${error.text}; it may ${guesses.join("; or it may ")}` })
+  }
+  // This is the client's text for a socket that was closed without an error.
+  if (cause.message.includes("undefined error")) {
+    return new Disconnected({
+      text: `it closed the connection before its greeting; it may be down behind a proxy, or ${handshakeFirst}`
+    })
+  }
+  return isUnreachable(cause) ? new Disconnected({ text: error.text }) : error
+}
+
+/** Whether a server's name was not resolved, or its socket failed. */
+const isUnreachable = (error: unknown): boolean =>
+  error instanceof Error &&
+  (error instanceof AggregateError ||
+    Predicate.hasProperty(error, "syscall") ||
+    /socket disconnected|connection refused/.test(error.message) ||
+    isUnreachable(error.cause))

@@ -1,0 +1,256 @@
+import { createServer } from "node:tls"
+import { join } from "node:path"
+import { assert, describe, it } from "@effect/vitest"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Context, Duration, Effect, FileSystem, Layer, Redacted, References, Schedule } from "effect"
+import { ConnectTimeout } from "../../nats/connect.ts"
+import { Nats } from "../../nats/Nats.ts"
+import type * as Settings from "../../nats/Settings.ts"
+import * as NatsServer from "../support/nats/NatsServer.ts"
+import * as Operator from "../support/nats/Operator.ts"
+
+/** Certificates for 127.0.0.1 that expire in a hundred years, for these tests only. */
+const certificate = (file: string) => join(import.meta.dirname, "../support/nats/certificates", file)
+
+/** Waits for an absent server by default, so the tests also show that a refusal ends the waiting. */
+const connectTo = (url: string, settings: Omit<Settings.Settings, "address"> = {}, options = { waits: true }) =>
+  Effect.scoped(Effect.provide(Nats, Nats.layer({ ...settings, address: NatsServer.addressOf(url) }, options))).pipe(
+    Effect.provide(NodeServices.layer)
+  )
+
+/** The certificates for only 127.0.0.1 and for only localhost are their own authorities. */
+const trusting = { ca: certificate("both-authorities.pem") }
+
+/** Starts a server with a certificate. Its time for a handshake suffices on a busy machine. */
+const encrypted = (file: string) =>
+  Effect.map(
+    NatsServer.configured(
+      `tls { cert_file: "${certificate(file)}", key_file: "${certificate("server.key")}", timeout: 60 }`
+    ),
+    (server) => {
+      const byIp = server.url.replace("nats:", "tls:")
+      return { ...server, byIp, byName: byIp.replace("127.0.0.1", "localhost") }
+    }
+  )
+
+/** Runs a test without logs, in which no connection times out by accident. */
+const quietly = <A, E, R>(test: Effect.Effect<A, E, R>) =>
+  test.pipe(
+    Effect.scoped,
+    Effect.provide(NodeServices.layer),
+    Effect.provideService(ConnectTimeout, Duration.minutes(1)),
+    Effect.provideService(References.MinimumLogLevel, "None")
+  )
+
+describe.skipIf(!NatsServer.isInstalled)("connecting to NATS", () => {
+  it.live("fails without a server, and names its address", () =>
+    Effect.gen(function* () {
+      const { kill, url } = yield* NatsServer.NatsServer
+      yield* kill
+      const error = yield* Effect.flip(connectTo(url, {}, { waits: false }))
+      assert.strictEqual(error.text, `${url}: connection refused`)
+      const secure = url.replace("nats:", "tls:")
+      assert.strictEqual(
+        (yield* Effect.flip(connectTo(secure, {}, { waits: false }))).text,
+        `${secure}: connection refused`
+      )
+    }).pipe(Effect.provide(NatsServer.layer()))
+  )
+
+  it.live("names --transport if it asks for an encryption that the server lacks", () =>
+    Effect.gen(function* () {
+      const { url } = yield* NatsServer.NatsServer
+      assert.include((yield* Effect.flip(connectTo(url.replace("nats:", "tls:")))).text, "--transport")
+    }).pipe(Effect.provide(NatsServer.layer()))
+  )
+
+  it.live("keeps the listed servers that were down when it connected", () =>
+    Effect.gen(function* () {
+      const { url } = yield* NatsServer.NatsServer
+      const other = yield* NatsServer.make()
+      yield* other.kill
+      // The client tries the servers in a random order, and only meets the absent server if it tries that one first.
+      for (let attempt = 0; attempt < 20; attempt++) {
+        const address = NatsServer.addressOf(`${other.url},${url}`)
+        const known = Nats.useSync(({ connection }) => connection.getServers().map(({ listen }) => listen))
+        assert.sameMembers(yield* Effect.provide(known, Nats.layer({ address })), [...address.servers])
+      }
+    }).pipe(Effect.scoped, Effect.provide([NatsServer.layer(), NodeServices.layer]))
+  )
+
+  it.live("logs in with a password from the settings or the URL, and never prints it", () =>
+    Effect.gen(function* () {
+      const { url } = yield* NatsServer.NatsServer
+      const password = Redacted.make("secret")
+      yield* connectTo(url, { user: "ada", password })
+      yield* connectTo(url.replace("//", "//ada:secret@"))
+      for (const refused of [connectTo(url), connectTo(url.replace("//", "//ada:wrong@"))]) {
+        const error = yield* Effect.flip(refused)
+        assert.strictEqual(error._tag, "Refused")
+        assert.match(error.text, /^nats:\/\/127\.0\.0\.1:\d+: .*authorization violation: .*--nats-password/i)
+      }
+    }).pipe(Effect.provide(NatsServer.layer(["--user", "ada", "--pass", "secret"])))
+  )
+
+  it.live("logs in with a token from the settings or the URL", () =>
+    Effect.gen(function* () {
+      const { url } = yield* NatsServer.NatsServer
+      yield* connectTo(url, { token: Redacted.make("t0ken") })
+      yield* connectTo(url.replace("//", "//t0ken@"))
+      assert.strictEqual((yield* Effect.flip(connectTo(url)))._tag, "Refused")
+    }).pipe(Effect.provide(NatsServer.layer(["--auth", "t0ken"])))
+  )
+
+  it.live("logs in with a credentials file, and names a file without credentials", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* fileSystem.makeTempDirectoryScoped()
+      const { configuration, credentials } = Operator.make()
+      yield* fileSystem.writeFileString(`${folder}/nats.conf`, configuration)
+      yield* fileSystem.writeFileString(`${folder}/ada.creds`, credentials)
+      yield* Effect.gen(function* () {
+        const { url } = yield* NatsServer.NatsServer
+        yield* connectTo(url, { creds: `${folder}/ada.creds` })
+        assert.strictEqual((yield* Effect.flip(connectTo(url)))._tag, "Refused")
+        const problemOf = (file: string) => Effect.map(Effect.flip(connectTo(url, { creds: file })), (e) => e.text)
+        assert.strictEqual(
+          yield* problemOf(`${folder}/nats.conf`),
+          `--nats-creds: the file ${folder}/nats.conf has no credentials of NATS`
+        )
+        assert.strictEqual(yield* problemOf(`${folder}/none`), `--nats-creds: the file ${folder}/none cannot be read`)
+        const missing = yield* Effect.flip(connectTo(url, { ca: `${folder}/none` }))
+        assert.strictEqual(missing.text, `--nats-ca: the file ${folder}/none cannot be read`)
+      }).pipe(Effect.provide(NatsServer.layer(["-c", `${folder}/nats.conf`])))
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+
+  it.live("encrypts the connection, verifies the server, and presents its own certificate", () =>
+    Effect.gen(function* () {
+      const { url } = yield* NatsServer.NatsServer
+      const secure = url.replace("nats:", "tls:")
+      const own = { cert: certificate("client.pem"), key: certificate("client.key") }
+      const ca = certificate("authority.pem")
+      yield* connectTo(secure, { ca, ...own })
+      const stranger = yield* Effect.flip(connectTo(secure, own))
+      assert.strictEqual(
+        stranger.text,
+        `${secure}: no authority that is known here vouches for its certificate: pass that authority as --nats-ca`
+      )
+      const anonymous = Effect.flip(connectTo(secure, { ca }, { waits: false }))
+      assert.match(
+        (yield* Effect.provideService(anonymous, ConnectTimeout, Duration.seconds(1))).text,
+        /no answer in time; it may ask for the certificate of a client: pass --nats-cert and --nats-key/
+      )
+    }).pipe(
+      Effect.provide(
+        NatsServer.layer([
+          "--tlsverify",
+          `--tlscert=${certificate("server.pem")}`,
+          `--tlskey=${certificate("server.key")}`,
+          `--tlscacert=${certificate("authority.pem")}`
+        ])
+      )
+    )
+  )
+
+  it.live("checks the certificate of each address against the host of that address", () =>
+    Effect.gen(function* () {
+      const [ofIp, ofName] = [yield* encrypted("ip-only.pem"), yield* encrypted("name-only.pem")]
+      yield* connectTo(ofIp.byIp, trusting)
+      yield* connectTo(ofName.byName, trusting)
+      // In the list, each certificate names the host of the other address.
+      for (const url of [ofName.byIp, ofIp.byName, `${ofName.byIp},${ofIp.byName}`]) {
+        assert.include((yield* Effect.flip(connectTo(url, trusting))).text, "does not match certificate's altnames")
+      }
+    }).pipe(quietly)
+  )
+
+  it.live("checks the certificate against the host of the next address when it reconnects", () =>
+    Effect.gen(function* () {
+      const servers = [yield* encrypted("ip-only.pem"), yield* encrypted("name-only.pem")]
+      const address = NatsServer.addressOf(`${servers[0].byIp},${servers[1].byName}`)
+      yield* Effect.gen(function* () {
+        const { connection, reconnections } = yield* Nats
+        const current = () => servers.find(({ url }) => url.endsWith(`:${connection.info.port}`))
+        const first = current()
+        yield* first.kill
+        yield* Effect.repeat(Effect.sync(reconnections), { until: (count) => count > 0, schedule: Schedule.spaced(20) })
+        assert.notStrictEqual(current(), first)
+      }).pipe(Effect.provide(Nats.layer({ address, ...trusting })))
+    }).pipe(quietly)
+  )
+
+  it.live.each([
+    { problem: "a wrong password", start: NatsServer.make(["--user", "ada", "--pass", "secret"]), scheme: "nats:" },
+    { problem: "a server without TLS", start: NatsServer.make(), scheme: "tls:" },
+    { problem: "an unknown authority", start: encrypted("ip-only.pem"), scheme: "tls:" },
+    { problem: "a certificate for another host", start: encrypted("name-only.pem"), scheme: "tls:", settings: trusting }
+  ])("reports $problem in a list as for one server, although another is down", ({ scheme, settings, start }) =>
+    Effect.gen(function* () {
+      const servers = [yield* start, yield* NatsServer.make()]
+      yield* servers[1].kill
+      const [up, down] = servers.map(({ url }) => url.replace("nats:", scheme))
+      const alone = yield* Effect.flip(connectTo(up, settings))
+      // The addresses are tried in a random order.
+      for (let attempt = 0; attempt < 5; attempt++) {
+        for (const list of [`${up},${down}`, `${down},${up}`]) {
+          const { _tag, text } = yield* Effect.flip(connectTo(list, settings, { waits: false }))
+          assert.strictEqual(_tag, alone._tag)
+          assert.sameMembers(text.split("\n"), [alone.text, `${down}: connection refused`])
+        }
+      }
+    }).pipe(quietly)
+  )
+
+  it.live("reports a wrong password, although the server announces another server that cannot be reached", () =>
+    Effect.gen(function* () {
+      const down = yield* NatsServer.make()
+      const args = ["--user", "ada", "--pass", "secret", "--client_advertise", new URL(down.url).host]
+      const { url } = Context.get(yield* Layer.build(NatsServer.layerThree(args)), NatsServer.NatsServer)
+      yield* down.kill
+      const first = url.split(",")[0]
+      const address = NatsServer.addressOf(first.replace("//", "//ada:secret@"))
+      const { connection } = Context.get(yield* Layer.build(Nats.layer({ address })), Nats)
+      yield* Effect.repeat(Effect.sleep("20 millis"), { until: () => connection.getServers().length > 1 })
+      assert.match((yield* Effect.flip(connectTo(first, {}, { waits: false }))).text, /authorization violation/i)
+    }).pipe(quietly)
+  )
+
+  it.live("reaches the one server of a list that accepts the login, which any of the URLs may have", () =>
+    Effect.gen(function* () {
+      const servers = yield* Effect.forEach(["old", "old", "new"], (password) =>
+        NatsServer.make(["--user", "ada", "--pass", password])
+      )
+      const list = [servers[0].url, servers[1].url, servers[2].url.replace("//", "//ada:new@")]
+      for (let attempt = 0; attempt < 5; attempt++) {
+        yield* Effect.forEach([list, list.toReversed()], (urls) => connectTo(urls.join()))
+      }
+    }).pipe(quietly)
+  )
+
+  it.live("names max_connections if the server is full", () =>
+    Effect.gen(function* () {
+      const { url } = yield* NatsServer.configured("max_connections: 1")
+      const second = Effect.provideService(connectTo(url, {}, { waits: false }), ConnectTimeout, Duration.millis(200))
+      const { text } = yield* Effect.provide(Effect.flip(second), Nats.layer({ address: NatsServer.addressOf(url) }))
+      assert.include(text, "max_connections")
+    }).pipe(quietly)
+  )
+
+  it.live("names handshake_first if the server sends no greeting, whether it closes the connection or not", () =>
+    Effect.gen(function* () {
+      const frozen = yield* encrypted("ip-only.pem")
+      yield* frozen.freeze
+      const unanswered = Effect.flip(connectTo(frozen.byIp, trusting, { waits: false }))
+      const { text } = yield* Effect.provideService(unanswered, ConnectTimeout, Duration.millis(100))
+      assert.include(text, "handshake_first")
+
+      // A server with handshake_first, which nats-server has only since 2.10.4, waits for TLS like this one.
+      const impatient = createServer({ handshakeTimeout: 1 }).on("tlsClientError", (_, socket) => socket.destroy())
+      yield* Effect.callback((resume) => void impatient.listen(0, "127.0.0.1", () => resume(Effect.void)))
+      yield* Effect.addFinalizer(() => Effect.sync(() => impatient.close()))
+      const closed = yield* Effect.flip(connectTo(`tls://127.0.0.1:${impatient.address().port}`, {}, { waits: false }))
+      assert.match(closed.text, /closed the connection before its greeting; .*handshake_first/)
+    }).pipe(quietly)
+  )
+})
