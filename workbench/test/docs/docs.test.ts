@@ -34,7 +34,9 @@ const documents = new Map([
  * which `workbench/test/cli/commands/cluster` and `workbench/test/cli/commands/sweep` test.
  */
 const isLeftOut = (line: string) =>
-  /^(npm|nix|nats-server|curl|npx vitest) |--cluster |--transport |glomers cluster |course\/anomalies\//.test(line)
+  /^(npm|nix|nats-server|openssl|curl|npx vitest) |--cluster |--transport |glomers cluster |course\/anomalies\//.test(
+    line
+  )
 
 /** `npm start` builds the program and runs this command. */
 const withoutNpm = (command: Markdown.Command): Markdown.Command =>
