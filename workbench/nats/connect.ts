@@ -1,4 +1,5 @@
 /** Makes the first connection to one of the listed servers, with its login and its TLS. */
+import { isIP } from "node:net"
 import type { PeerCertificate } from "node:tls"
 import type { NodeConnectionOptions, Server } from "@nats-io/transport-node"
 import { Array, Context, Duration, Effect, FileSystem, Predicate, Random, Record, Redacted, Result } from "effect"
@@ -83,9 +84,12 @@ const connectTo = Effect.fnUntraced(function* (
   )
 })
 
-/** A server that is announced by its IP address, and is not listed, must have the name of the server that announced it. */
+/**
+ * The host that a server's certificate must name. Servers announce each other by IP address, so a server that is not
+ * listed must have the name under which the announcing server was reached, if that was a name.
+ */
 const expectedHost = ({ hostname, listen, tlsName }: Server, { servers }: Settings.Address): string =>
-  servers.includes(listen) || tlsName === "" || !/^[\d.]+$|:/.test(hostname) ? hostname : tlsName
+  isIP(hostname) !== 0 && !servers.includes(listen) && tlsName !== "" ? tlsName : hostname
 
 /** The client's options for all servers. Reads the files of the settings. */
 const optionsOf = Effect.fnUntraced(function* (settings: Settings.Settings) {

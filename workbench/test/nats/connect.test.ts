@@ -2,7 +2,7 @@ import { createServer } from "node:tls"
 import { join } from "node:path"
 import { assert, describe, it } from "@effect/vitest"
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Context, Duration, Effect, FileSystem, Layer, Redacted, References, Schedule } from "effect"
+import { Context, Duration, Effect, FileSystem, Layer, Redacted, References } from "effect"
 import { ConnectTimeout } from "../../nats/connect.ts"
 import { Nats } from "../../nats/Nats.ts"
 import type * as Settings from "../../nats/Settings.ts"
@@ -32,6 +32,8 @@ const encrypted = (file: string) =>
       return { ...server, byIp, byName: byIp.replace("127.0.0.1", "localhost") }
     }
   )
+
+const until = (holds: () => boolean) => Effect.repeat(Effect.sleep("20 millis"), { until: holds })
 
 /** Runs a test without logs, in which no connection times out by accident. */
 const quietly = <A, E, R>(test: Effect.Effect<A, E, R>) =>
@@ -174,10 +176,33 @@ describe.skipIf(!NatsServer.isInstalled)("connecting to NATS", () => {
         const current = () => servers.find(({ url }) => url.endsWith(`:${connection.info.port}`))
         const first = current()
         yield* first.kill
-        yield* Effect.repeat(Effect.sync(reconnections), { until: (count) => count > 0, schedule: Schedule.spaced(20) })
+        yield* until(() => reconnections() > 0)
         assert.notStrictEqual(current(), first)
       }).pipe(Effect.provide(Nats.layer({ address, ...trusting })))
     }).pipe(quietly)
+  )
+
+  it.live("moves to a server that was announced by its IP address, if that server has the name of the first", () =>
+    Effect.gen(function* () {
+      const { kill, url } = yield* NatsServer.NatsServer
+      const address = NatsServer.addressOf(url.split(",")[0].replace("nats://127.0.0.1", "tls://localhost"))
+      const layer = Nats.layer({ address, ...trusting }, { waits: true })
+      const { connection, reconnections } = Context.get(yield* Layer.build(layer), Nats)
+      const first = connection.info.server_name
+      yield* until(() => connection.getServers().length > 2)
+      yield* kill
+      yield* until(() => reconnections() > 0)
+      assert.notStrictEqual(connection.info.server_name, first)
+    }).pipe(
+      Effect.provide(
+        NatsServer.layerThree([
+          "--tls",
+          `--tlscert=${certificate("name-only.pem")}`,
+          `--tlskey=${certificate("server.key")}`
+        ])
+      ),
+      quietly
+    )
   )
 
   it.live.each([
@@ -211,7 +236,7 @@ describe.skipIf(!NatsServer.isInstalled)("connecting to NATS", () => {
       const first = url.split(",")[0]
       const address = NatsServer.addressOf(first.replace("//", "//ada:secret@"))
       const { connection } = Context.get(yield* Layer.build(Nats.layer({ address })), Nats)
-      yield* Effect.repeat(Effect.sleep("20 millis"), { until: () => connection.getServers().length > 1 })
+      yield* until(() => connection.getServers().length > 1)
       assert.match((yield* Effect.flip(connectTo(first, {}, { waits: false }))).text, /authorization violation/i)
     }).pipe(quietly)
   )
