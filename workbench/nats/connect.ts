@@ -26,7 +26,7 @@ export const ConnectTimeout = Context.Reference<Duration.Duration>("glomers/nats
  * has the reason of each server, and is `Disconnected` only if all servers are absent.
  *
  * The client could try the list itself, but it would report only the last server's error, and forget the servers that
- * were down. Its option `waitOnFirstConnect` cannot be interrupted, and hides lasting errors such as a wrong certificate.
+ * were down. Its option `waitOnFirstConnect` cannot be interrupted, and hides errors such as a wrong certificate.
  */
 export const connect = Effect.fnUntraced(function* (settings: Settings.Settings) {
   const { address } = settings
@@ -53,7 +53,7 @@ export const connect = Effect.fnUntraced(function* (settings: Settings.Settings)
   return yield* failures.some(isLasting) ? new Refused({ text, code: 0 }) : new Disconnected({ text })
 })
 
-/** Connects to one listed server, or to a server that it announces. Fails with the client's error for the listed one. */
+/** Connects to a listed server, or to a server that it announces. Fails with the error of the listed server. */
 const connectTo = Effect.fnUntraced(function* (
   server: string,
   address: Settings.Address,

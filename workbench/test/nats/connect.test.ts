@@ -33,6 +33,8 @@ const encrypted = (file: string) =>
     }
   )
 
+const withLogin = ["-c", join(import.meta.dirname, "../support/nats/login.conf")]
+
 const until = (holds: () => boolean) => Effect.repeat(Effect.sleep("20 millis"), { until: holds })
 
 /** Runs a test without logs, in which no connection times out by accident. */
@@ -206,7 +208,7 @@ describe.skipIf(!NatsServer.isInstalled)("connecting to NATS", () => {
   )
 
   it.live.each([
-    { problem: "a wrong password", start: NatsServer.make(["--user", "ada", "--pass", "secret"]), scheme: "nats:" },
+    { problem: "a wrong password", start: NatsServer.make(withLogin), scheme: "nats:" },
     { problem: "a server without TLS", start: NatsServer.make(), scheme: "tls:" },
     { problem: "an unknown authority", start: encrypted("ip-only.pem"), scheme: "tls:" },
     { problem: "a certificate for another host", start: encrypted("name-only.pem"), scheme: "tls:", settings: trusting }
@@ -230,7 +232,7 @@ describe.skipIf(!NatsServer.isInstalled)("connecting to NATS", () => {
   it.live("reports a wrong password, although the server announces another server that cannot be reached", () =>
     Effect.gen(function* () {
       const down = yield* NatsServer.make()
-      const args = ["--user", "ada", "--pass", "secret", "--client_advertise", new URL(down.url).host]
+      const args = [...withLogin, "--client_advertise", new URL(down.url).host]
       const { url } = Context.get(yield* Layer.build(NatsServer.layerThree(args)), NatsServer.NatsServer)
       yield* down.kill
       const first = url.split(",")[0]
@@ -243,10 +245,9 @@ describe.skipIf(!NatsServer.isInstalled)("connecting to NATS", () => {
 
   it.live("reaches the one server of a list that accepts the login, which any of the URLs may have", () =>
     Effect.gen(function* () {
-      const servers = yield* Effect.forEach(["old", "old", "new"], (password) =>
-        NatsServer.make(["--user", "ada", "--pass", password])
-      )
-      const list = [servers[0].url, servers[1].url, servers[2].url.replace("//", "//ada:new@")]
+      const other = ["--auth", "t0ken"]
+      const servers = yield* Effect.forEach([other, other, withLogin], (args) => NatsServer.make(args))
+      const list = [servers[0].url, servers[1].url, servers[2].url.replace("//", "//ada:secret@")]
       for (let attempt = 0; attempt < 5; attempt++) {
         yield* Effect.forEach([list, list.toReversed()], (urls) => connectTo(urls.join()))
       }
