@@ -53,12 +53,16 @@ export const layer = (args: ReadonlyArray<string> = []): Layer.Layer<NatsServer>
 export const make = (args: ReadonlyArray<string> = []) => Effect.map(Layer.build(layer(args)), Context.get(NatsServer))
 
 /** Like {@link make}, with the text of a configuration file. */
-export const configured = Effect.fnUntraced(function* (configuration: string) {
-  const fileSystem = yield* FileSystem.FileSystem
-  const file = yield* fileSystem.makeTempFileScoped()
-  yield* fileSystem.writeFileString(file, configuration)
-  return { ...(yield* make(["-c", file])), file }
-}, Effect.provide(NodeServices.layer))
+export const configured = Effect.fnUntraced(
+  function* (configuration: string) {
+    const fileSystem = yield* FileSystem.FileSystem
+    const file = yield* fileSystem.makeTempFileScoped()
+    yield* fileSystem.writeFileString(file, configuration)
+    return { ...(yield* make(["-c", file])), file }
+  },
+  Effect.provide(NodeServices.layer),
+  Effect.orDie
+)
 
 /** The server ended before it accepted connections, for instance because its port was taken. */
 class Exited extends Schema.TaggedError<Exited>()("Exited", { message: Schema.String }) {}
