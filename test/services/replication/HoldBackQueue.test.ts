@@ -1,0 +1,23 @@
+import { assert, describe, it } from "@effect/vitest"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import * as HoldBackQueue from "../../../src/services/replication/HoldBackQueue.ts"
+
+const [n0, n1] = [NodeId.make("n0"), NodeId.make("n1")]
+const effect = { after: [[n0, 5, 1]] as const }
+const waiting = HoldBackQueue.offer(HoldBackQueue.empty, effect, { node: n1, incarnation: 1 })
+
+const releasedAfterRetiring = (incarnation: number) => {
+  const retired = HoldBackQueue.retire(waiting, { node: n0, incarnation })
+  const restored = HoldBackQueue.snapshot(retired).reduce(HoldBackQueue.merge, HoldBackQueue.empty)
+  return [retired, restored].map((queue) => HoldBackQueue.release(queue)[1].length)
+}
+
+describe("an item whose cause is missing", () => {
+  it("is released once the log of that cause is retired", () => {
+    assert.deepStrictEqual(releasedAfterRetiring(5), [1, 1])
+  })
+
+  it("waits if only a log with a greater incarnation is retired, because a clock may have been set back", () => {
+    assert.deepStrictEqual(releasedAfterRetiring(6), [0, 0])
+  })
+})
