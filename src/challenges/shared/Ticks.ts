@@ -56,7 +56,10 @@ export const make = Effect.fnUntraced(function* <State extends { readonly order:
  */
 export const perMilli: number = 4
 
-/** The first tick of the incarnation `own`: the ticks that have passed since the cluster's first start, `since`. */
+/**
+ * The tick at which the incarnation `own` begins. `since` is the first incarnation of any node, and each millisecond
+ * between the starts of the two counts as {@link perMilli} ticks.
+ */
 export const first = (since: Incarnation.Incarnation, own: Incarnation.Incarnation): number =>
   perMilli * (startedAt(own) - startedAt(since))
 

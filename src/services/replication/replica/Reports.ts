@@ -24,8 +24,9 @@ export interface Replica extends Settling.Replica {
 
 /** What this node and a peer have told each other, so that messages need not repeat it. */
 interface Link {
-  /** The last view that the peer has sent in full, and the id of the last view that it has been sent in full. */
+  /** The view of the peer's last message that listed all logs by name. Its later messages have only that view's id. */
   receivedView: Logs.View | undefined
+  /** The id of the last view whose logs this node has listed for the peer. */
   sentView: Logs.ViewId | undefined
   /** The time at which the peer was last told how many items all nodes have (the stable counts). */
   sentStableAt: number
