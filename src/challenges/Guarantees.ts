@@ -143,7 +143,10 @@ export const racing: Guarantees = except(stored, {
   consequence: "Nodes race for one value in the store, so a request can time out."
 })
 
-/** The guarantees of `services/replication`. Nodes repair by random peers, so a few among many are slow to meet. */
+/**
+ * The guarantees of `services/replication`. From six nodes on, the repair relies on random peers, so a few among many
+ * are slow to meet, and rarely a write is late.
+ */
 export const replicated: Guarantees = except(
   { ...eventual(10, "a third of the nodes", "any route"), levels: ["memory", "synced", "replicated"] },
   {
@@ -159,7 +162,8 @@ export const reusesPositions: Exception = {
   faults: ["overlappingRestarts"],
   onlyAt: ["memory", "replicated"],
   waives: ["uniqueness", "consistency"],
-  consequence: "A node may use a position again, so its replica can differ from the others for good."
+  consequence:
+    "A node may use a position again, or one that readers have passed, so they can skip a record, and replicas can differ for good."
 }
 
 /** Replication in the order of Lamport clocks. A node must catch up before it answers the requests `before`. */
@@ -167,15 +171,8 @@ export const leaderless = (...before: ReadonlyArray<string>): Guarantees =>
   except(
     { ...replicated, ...eventual(10, "every node"), start: { needs: ["a majority"], before, unlessJournal: true } },
     { faults: ["crashStop"], waives: ["durability"], consequence: "Later writes are kept, but no read shows them." },
-    {
-      faults: ["linkFailure", "asymmetricPartition"],
-      onlyWith: "restart",
-      waives: ["freshness"],
-      consequence:
-        "Reads return no new data until some node has heard from all others. Usually that is the first node, which collects their reports."
-    },
     reusesPositions,
-    { ...reusesPositions, faults: ["clockSkew"], onlyWith: "restart", onlyAt: ["memory"], waives: ["uniqueness"] }
+    { ...reusesPositions, faults: ["clockSkew"], onlyWith: "restart", onlyAt: ["memory"] }
   )
 
 /** The guarantees of `services/raft`. */

@@ -57,6 +57,8 @@ const gossipFields = {
   stable: Schema.optionalKey(Schema.Array(Count)),
   /** Set if the sender knows that all nodes share its view: the same logs, and the same items of closed logs. */
   settled: Schema.optionalKey(Schema.Literal(true)),
+  /** While its view is not settled: the sender has retired all closed logs of that view except for these. */
+  retiredExcept: Schema.optionalKey(Schema.Array(LogName)),
   /** The indexes of the nodes to forward this message to; and in a forwarded message, the original sender's index. */
   forward: Schema.optionalKey(Schema.Array(Count)),
   from: Schema.optionalKey(Count),

@@ -1,10 +1,10 @@
 /**
  * Chooses the peers with which an idle node compares its counts. One random peer at a time is enough while all nodes
- * are up. If many are down, it could take long to find those that a partition has just given back.
+ * are up. If nodes are down or links are cut, it could take long to find the peers that lack items.
  *
- * A peer with equal counts does not reply, so silence alone reveals no fault. The collector (see `collectorOf`)
- * therefore must reply, and so must the peers that it asks because they lag. Once the collector has a node's items, it
- * sees to their repair. A node that waits in vain for a reply does that itself, and asks many peers at once.
+ * A peer with equal counts does not reply, so silence alone reveals no fault. A node therefore demands a reply from the
+ * peers that lag, if they are few. If they are many, it asks only the collector (see `collectorOf`), which then sees to
+ * the repair. A node that waits in vain for a reply does that itself, and asks many peers at once.
  */
 import * as Collector from "./Collector.ts"
 import { collectorOf, type Common, oneOf, peersLacking, peersOf, someOf } from "./Common.ts"
@@ -15,7 +15,7 @@ import * as Reports from "./Reports.ts"
 import * as Settling from "./Settling.ts"
 
 export interface Replica extends Reports.Replica {
-  /** Whether the last comparison was with the collector alone, and no new item has come since. */
+  /** Whether the collector had to reply at the last comparison, which found no fault, and no new item has come since. */
   readonly idle: { hasAskedCollector: boolean }
 }
 
@@ -25,31 +25,42 @@ export const compare = (replica: Replica): void => {
   const collector = collectorOf(replica)
   const lagging = peersLacking(replica, Logs.counts(replica.logs))
   const isWaiting = Settling.isAwaited(replica)
-  const ask = (peer: Peer, mustReply: boolean) =>
-    Reports.ask(replica, peer, mustReply || isWaiting ? askAlways : askIfDifferent, "loss")
+  // The collector cannot settle the view if one of its links is cut. Any node that hears from all nodes can.
+  const differing = isWaiting ? someOf(replica, Settling.peersInOtherViews(replica), maxAsked) : []
+  const askAll = (peers: ReadonlyArray<Peer>, random: ReadonlyArray<Peer> = []) => {
+    const mustReply = new Set([...peers, ...differing])
+    for (const peer of new Set([...random, ...mustReply])) {
+      Reports.ask(replica, peer, mustReply.has(peer) || isWaiting ? askAlways : askIfDifferent, "loss")
+    }
+  }
+  const few = lagging.length <= fewLagging ? lagging : []
   const { hasAskedCollector } = replica.idle
   replica.idle.hasAskedCollector = false
 
   if (collector?.owesReply === true || lagging.some(({ owesReply }) => owesReply)) {
     // Nodes are down or cut off. The random peer is for items that this node lacks without knowing it.
-    const mustReply = new Set([...someOf(replica, lagging, maxLagging), ...(collector ? [collector] : [])])
-    new Set([choosePeer(replica), ...mustReply]).forEach((peer) => ask(peer, mustReply.has(peer)))
-  } else if (collector === undefined && lagging.length > 0) {
-    // This node is the collector.
-    ask(oneOf(replica, lagging), true)
+    askAll([...someOf(replica, lagging, maxAsked), ...(collector ? [collector] : [])], [choosePeer(replica)])
   } else if (collector !== undefined && (lagging.includes(collector) || Collector.isToAsk(replica))) {
     replica.idle.hasAskedCollector = true
-    ask(collector, true)
+    askAll([collector, ...few])
+  } else if (few.length > 0) {
+    askAll(few)
+  } else if (collector === undefined && lagging.length > 0) {
+    // This node is the collector.
+    askAll([oneOf(replica, lagging)])
   } else if (!hasAskedCollector || isWaiting) {
     // The collector's reply takes the place of one comparison, so it adds nothing to the cost of an idle cluster.
-    ask(choosePeer(replica), false)
+    askAll([], [choosePeer(replica)])
   }
 }
 
 export const onNewItems = ({ idle }: Replica): void => void (idle.hasAskedCollector = false)
 
+/** Up to this many lagging peers are all asked at once. So a cluster of five nodes never relies on its collector. */
+const fewLagging = 4
+
 /** Bounds the messages of an idle node. If only a third of the peers are up, this many almost always include one. */
-const maxLagging = 8
+const maxAsked = 8
 
 /**
  * Chooses a random peer, if possible one that may lack items and has no request open. Otherwise it at least avoids the

@@ -38,6 +38,8 @@ export interface Log {
   readonly characters: number
   /** The estimated number of characters in the items that have arrived after a gap, since the log last had no gap. */
   readonly earlyCharacters: number
+  /** Whether the log is closed, and the replica has all of its items that can still arrive. See `Settling`. */
+  readonly isRetired: boolean
 }
 
 /** A count of items for each log, in the order of `Logs.all`. Counts that are missing at the end are 0. */
@@ -78,11 +80,14 @@ export const make = (): Logs => ({ all: [], positions: new Map(), newest: [], vi
 
 export const nameOf = ({ incarnation, node }: Log): LogName => [node, incarnation]
 
+/** The position of the log with this name, if the replica knows that log. */
+export const find = ({ positions }: Logs, name: LogName): Position | undefined => positions.get(name.join(" "))
+
 /** The position of the log with this name. Adds an empty log if the name is new. */
-export const positionOf = (logs: Logs, [node, incarnation]: LogName): Position => {
+export const positionOf = (logs: Logs, name: LogName): Position => {
   const { all, newest, positions } = logs
-  const name = `${node} ${incarnation}`
-  const known = positions.get(name)
+  const [node, incarnation] = name
+  const known = find(logs, name)
   if (known !== undefined) {
     return known
   }
@@ -97,9 +102,10 @@ export const positionOf = (logs: Logs, [node, incarnation]: LogName): Position =
     stable: 0,
     items: [],
     characters: 0,
-    earlyCharacters: 0
+    earlyCharacters: 0,
+    isRetired: false
   })
-  positions.set(name, position)
+  positions.set(name.join(" "), position)
   logs.view = undefined
   const current = all[newest[node] ?? position]!
   if (incarnation >= current.incarnation) {
@@ -113,8 +119,9 @@ export const positionOf = (logs: Logs, [node, incarnation]: LogName): Position =
 /** Drops the items of a closed log that have arrived early, behind a gap. */
 const dropEarly = (log: Log): void => void (log.items.length = log.count - log.start)
 
-/** Ends a closed log of which all nodes have the same items. */
-export const seal = (log: Log): void => {
+/** Ends a closed log of which all nodes have had the same items. */
+export const retire = (log: Types.Mutable<Log>): void => {
+  log.isRetired = true
   log.stable = log.count
   dropEarly(log)
 }

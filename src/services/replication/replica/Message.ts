@@ -62,8 +62,10 @@ export const decode = (
   const stable = gossip.stable && align(logs, positions, gossip.stable)
   const route = brief ? "brief" : from !== undefined ? "forwarded" : forward !== undefined ? "to forward" : "direct"
   const reported = runs.some(([, , , packed]) => packed) ? reportedLogs(replica, positions, gossip.have) : undefined
+  const excepted = gossip.retiredExcept?.map((name) => Logs.find(logs, name))
+  const retired = excepted === undefined ? [] : view.closed.filter(([position]) => !excepted.includes(position))
   return {
-    report: { view, have, stable, isSettled: settled, route },
+    report: { view, have, stable, isSettled: settled, retired, route },
     runs: runs.map((run) => [
       positions[run[0]]!,
       run[1],
@@ -114,7 +116,7 @@ export const encode = (
   report: { readonly isInFull: boolean; readonly hasStable: boolean; readonly isSettled: boolean }
 ): Gossip => {
   const { logs, settings } = replica
-  const { id, current } = Logs.reportView(logs, settings.limits)
+  const { closed, current, id } = Logs.reportView(logs, settings.limits)
   // A message with only a view's id can refer only to current logs, so items of a closed log need the full view.
   const isClosed = ([position]: Range | Run) => Logs.isClosed(logs, position)
   const isInFull =
@@ -128,14 +130,23 @@ export const encode = (
     : runs.map(([position, ...run]) => [current.indexOf(position), ...run])
   const reported =
     abbreviates(replica) && refersToLogs(replica, runs) ? reportedLogs(replica, positions, have) : undefined
+  // A push under load does without this list, which grows with each restart while a node is down.
+  const retiredExcept = report.hasStable || parts.length > 0 ? unretired(logs, closed) : undefined
   const gossip: Gossip = {
     logs: isInFull ? logs.all.map(Logs.nameOf) : id,
     have,
     runs: reported === undefined ? indexed : indexed.map((run) => settings.packing!.pack(run, reported)),
     ...(report.hasStable && { stable: positions.map((position) => logs.all[position]!.stable) }),
-    ...(report.isSettled && { settled: true })
+    ...(report.isSettled && { settled: true }),
+    ...(retiredExcept && { retiredExcept })
   }
   return parts.reduce((fields, part) => Object.assign(fields, encodePart(part, positions)), gossip)
+}
+
+/** The closed logs that are not retired. Undefined if none is retired, or if all are, so the view has settled. */
+const unretired = ({ all }: Logs.Logs, closed: View["closed"]): Gossip["retiredExcept"] => {
+  const logs = closed.map(([position]) => all[position]!).filter(({ isRetired }) => !isRetired)
+  return logs.length > 0 && logs.length < closed.length ? logs.map(Logs.nameOf) : undefined
 }
 
 const encodePart = (part: Part, positions: ReadonlyArray<Position>): Partial<Gossip> => {

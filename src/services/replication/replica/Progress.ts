@@ -14,7 +14,7 @@ export interface Peer {
   readonly view: ViewId | undefined
   /** Why the peer was asked for a reply, if it has sent nothing since. */
   readonly asked: Reason | undefined
-  /** Whether it was asked to reply in any case. Otherwise silence may just mean that it has the same items. */
+  /** Whether it was asked to reply in any case, and has not. Otherwise silence may mean that it has the same items. */
   readonly owesReply: boolean
   /** Whether the topology avoids the peer, because it did not reply although others depend on it. */
   readonly isSuspected: boolean
@@ -29,6 +29,8 @@ export interface Report {
   readonly have: Counts
   readonly stable: Counts | undefined
   readonly isSettled: boolean
+  /** The closed logs of the view that the sender has retired, with their final counts. */
+  readonly retired: View["closed"]
   /** How the message was sent: to this node alone, as a short push, or to many nodes, of which one forwards it. */
   readonly route: "direct" | "brief" | "to forward" | "forwarded"
 }
@@ -55,10 +57,12 @@ export const onReport = (peer: Types.Mutable<Peer>, { have, route, view }: Repor
   // A forwarded message does not show that the peer receives this node's messages.
   if (route !== "brief" && route !== "forwarded") {
     peer.asked = undefined
-    peer.owesReply = false
   }
   return asked
 }
+
+/** Only an answer shows that the peer receives this node's requests. Its other messages also cross a one-way cut. */
+export const onAnswer = (peer: Types.Mutable<Peer>): void => void (peer.owesReply = false)
 
 export const forgetView = (peer: Types.Mutable<Peer>): void => void (peer.view = undefined)
 

@@ -179,6 +179,7 @@ const onMessage = (replica: Replica, peer: Progress.Peer, { parts, report, runs 
 const onPart = (replica: Replica, peer: Progress.Peer, part: Message.Part, reason: Progress.Reason): void => {
   switch (part._tag) {
     case "Answer":
+      Progress.onAnswer(peer)
       return Snapshots.fetchIfBehind(replica, peer, part.dropped)
     case "Ask":
       Reports.onAsk(replica, peer)

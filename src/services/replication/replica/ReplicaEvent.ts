@@ -42,8 +42,10 @@ export type Action =
   /** Applies the next items of a log to the application's state, or merges a peer's snapshot into that state. */
   | { readonly _tag: "Deliver"; readonly log: LogName; readonly first: number; readonly items: Items }
   | { readonly _tag: "Merge"; readonly elements: Items }
-  /** All nodes agree on the current logs, and have all items of the closed logs, which earlier incarnations wrote. */
-  | { readonly _tag: "Settled"; readonly current: ReadonlyArray<LogName>; readonly closed: ReadonlyArray<LogName> }
+  /** No further item of this closed log, which an earlier incarnation wrote, can arrive. */
+  | { readonly _tag: "Retired"; readonly log: LogName }
+  /** All nodes agree on the current logs, and have all items of the closed logs. */
+  | { readonly _tag: "Settled"; readonly current: ReadonlyArray<LogName> }
   /** Some peer has confirmed `count` of the items that this node has appended since it started. */
   | { readonly _tag: "Confirmed"; readonly count: number }
   | { readonly _tag: "CaughtUp" }

@@ -1,6 +1,9 @@
 /**
  * Finds out when all nodes share a view (see `Logs`), so that no further item of a closed log can arrive anywhere.
  * Without it, an application could never retire a closed log, nor trust the watermarks of a node that has restarted.
+ *
+ * After a further restart, the view may never settle again, because a node stays down. So messages also say which logs
+ * their sender has retired. A node that has missed the settling, or has restarted since, then retires those logs too.
  */
 import { type Common, emit, peersOf } from "./Common.ts"
 import * as Logs from "./Logs.ts"
@@ -23,22 +26,40 @@ export const isNewsTo = (replica: Replica, peer: Peer): boolean => isSettled(rep
 
 export const isAwaited = (replica: Replica): boolean => replica.settings.awaitsSettling === true && !isSettled(replica)
 
-/** Settles this replica's view if all peers have reported it, or if this peer says that all nodes share it. */
+/** The peers that have not reported this replica's view. */
+export const peersInOtherViews = (replica: Replica): ReadonlyArray<Peer> => {
+  const { id } = Logs.currentView(replica.logs)
+  return peersOf(replica).filter(({ view }) => view !== id)
+}
+
+/**
+ * Settles this replica's view if all peers have reported it, or if this peer says that all nodes share it. Retires the
+ * logs that the peer has retired, once this replica has all of their items.
+ */
 export const onReport = (replica: Replica, peer: Peer, report: Report): void => {
   if (report.isSettled && report.route !== "brief") {
     replica.settled[peer.index] = report.view.id
   }
-  const { id } = Logs.currentView(replica.logs)
-  if (!isSettled(replica) && (isSettled(replica, peer.index) || peersOf(replica).every(({ view }) => view === id))) {
+  if (!isSettled(replica) && (isSettled(replica, peer.index) || peersInOtherViews(replica).length === 0)) {
     settle(replica)
   }
+  retire(replica, report.retired)
 }
 
 export const settle = (replica: Replica): void => {
-  const { all } = replica.logs
-  const { closed, current, id } = Logs.currentView(replica.logs)
-  const nameAt = (position: Logs.Position) => Logs.nameOf(all[position]!)
+  const { logs } = replica
+  const { closed, current, id } = Logs.currentView(logs)
   replica.settled[replica.self] = id
-  closed.forEach(([position]) => Logs.seal(all[position]!))
-  emit(replica, { _tag: "Settled", current: current.map(nameAt), closed: closed.map(([position]) => nameAt(position)) })
+  retire(replica, closed)
+  emit(replica, { _tag: "Settled", current: current.map((position) => Logs.nameOf(logs.all[position]!)) })
+}
+
+const retire = (replica: Replica, finalCounts: Logs.View["closed"]): void => {
+  for (const [position, count] of finalCounts) {
+    const log = replica.logs.all[position]!
+    if (!log.isRetired && log.count >= count) {
+      Logs.retire(log)
+      emit(replica, { _tag: "Retired", log: Logs.nameOf(log) })
+    }
+  }
 }

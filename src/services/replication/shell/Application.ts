@@ -13,7 +13,7 @@ export interface Application<A> {
   originOf(log: LogName): Origin
   /** Encodes an item as JSON. Throws if the item does not match its schema, or if a peer could not read it. */
   encode(item: A): Schema.Json
-  /** Hands the items, snapshot or settled logs of an action to the application. Returns the warnings to log. */
+  /** Hands the items, snapshot, or retired or settled logs of an action to the application. Returns the warnings to log. */
   apply(action: Action): ReadonlyArray<Action>
   /** Whether the application's state can change when the view settles, that is, when all nodes agree on the logs. */
   readonly observesSettling: boolean
@@ -62,8 +62,9 @@ export const make = <A, S>(
     apply: (action) => {
       if (action._tag === "Merge") {
         merge(action.elements)
+      } else if (action._tag === "Retired") {
+        retire?.(originOf(action.log))
       } else if (action._tag === "Settled") {
-        action.closed.forEach((log) => retire?.(originOf(log)))
         settle?.(action.current.map(originOf))
       }
       return action._tag === "Deliver" ? deliverAll(action) : []

@@ -72,7 +72,7 @@ export const open = Effect.fnUntraced(function* (
 
   /** Whether an action changes the application's state other than by items, so only a checkpoint can record it. */
   const needsCheckpoint = ({ _tag }: Action): boolean =>
-    _tag === "Merge" || (_tag === "Settled" && application.observesSettling)
+    _tag === "Merge" || ((_tag === "Retired" || _tag === "Settled") && application.observesSettling)
 
   /** Journals items in records of at most a message's size, as a closing gap delivers many messages' items at once. */
   const append = (log: LogName, from: number, all: Logs.Items): void => {

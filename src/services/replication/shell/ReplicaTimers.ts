@@ -30,7 +30,7 @@ export const make = Effect.fnUntraced(function* (
   const fireFlush = Effect.all([Effect.yieldNow, Ref.set(flushAt, Number.POSITIVE_INFINITY), fire({ _tag: "flush" })])
 
   const restart = (timer: Scheduled) =>
-    Effect.tap(run(scheduleOf(timer, repair)), (next) => Ref.update(started, HashMap.set(nameOf(timer), next)))
+    Effect.tap(delaysOf(timer, repair), (next) => Ref.update(started, HashMap.set(nameOf(timer), next)))
 
   return {
     start: Effect.fnUntraced(function* ({ isRestart, timer }) {
@@ -58,6 +58,10 @@ export const make = Effect.fnUntraced(function* (
 /** The shortest delay of a timer. Timers restart themselves, so without a delay no message could ever be handled. */
 const minDelay = Duration.millis(1)
 
+/** Starts the schedule of a timer. */
+export const delaysOf = (timer: Scheduled, repair: RepairPolicy.RepairPolicy): Effect.Effect<NextDelay<unknown>> =>
+  run(scheduleOf(timer, repair))
+
 /** The schedule of each timer. None of them ends, since a replica that stopped asking would never get lost items. */
 const scheduleOf = (timer: Scheduled, repair: RepairPolicy.RepairPolicy): Schedule.Schedule<unknown> => {
   switch (timer._tag) {
@@ -79,7 +83,7 @@ const scheduleOf = (timer: Scheduled, repair: RepairPolicy.RepairPolicy): Schedu
 }
 
 /** Returns the next delay of a running schedule. Once the schedule has ended, the delay is zero. */
-type NextDelay<Input> = (now: number, input: Input) => Effect.Effect<Duration.Duration>
+export type NextDelay<Input> = (now: number, input: Input) => Effect.Effect<Duration.Duration>
 
 const run = <Input>(schedule: Schedule.Schedule<unknown, Input>): Effect.Effect<NextDelay<Input>> =>
   Effect.map(

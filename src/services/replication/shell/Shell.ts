@@ -1,7 +1,7 @@
 /**
- * The shell of a replica: it passes events to `AtomicStep`, and performs the actions that come back. Timers and
- * wake-ups come first, and messages last. Only sending a message can wait or be interrupted, and the protocol survives
- * a lost message.
+ * The shell of a replica: it passes events to `AtomicStep`, and performs the actions that come back. It first
+ * sets the step's timers, and resumes the fibers that wait for a confirmation or a catch-up. It sends the step's
+ * messages last, because only sending can wait or be interrupted, and the protocol survives a lost message.
  *
  * The fiber that dispatches an event also performs its actions. With a fiber of its own and a queue, as Raft has in
  * `Machine`, a transaction of 6c took almost twice the CPU time.
@@ -146,6 +146,7 @@ export const make = Effect.fnUntraced(function* <A, S>(
         return Effect.die(action.defect).pipe(haltOnDefect, annotated, Effect.provideContext(context))
       case "Deliver":
       case "Merge":
+      case "Retired":
         // `AtomicStep` has applied these within the step.
         return Effect.void
     }
@@ -169,9 +170,9 @@ export const make = Effect.fnUntraced(function* <A, S>(
 type Action = AtomicStep.Action
 type Send = Extract<Action, { _tag: "Send" }>
 
-const settingsOf = <A, S>(
+export const settingsOf = <A, S>(
   options: Options<A, S>,
-  { id, nodeIds }: Node["Service"],
+  { id, nodeIds }: Pick<Node["Service"], "id" | "nodeIds">,
   durability: DurabilityLevel,
   limits: NodeLimits
 ): Settings => {

@@ -30,6 +30,8 @@ export interface Machine {
   caughtUp: boolean
   /** The current log of each node when the logs were settled here last. */
   settled: Map<number, number>
+  /** The logs that were retired here. */
+  retired: Array<LogName>
 }
 
 /** The state that a journal returns after a restart. */
@@ -50,6 +52,7 @@ export interface Setting {
   readonly topology: Topology
   readonly hasSnapshots?: boolean
   readonly maxItems?: number
+  readonly awaitsSettling?: boolean
 }
 
 const nodes = (size: number) => Array.from({ length: size }, (_, index) => NodeId.make(`n${index}`))
@@ -62,7 +65,7 @@ export const total = (size: number): Topology => {
 
 const textOf = ([node, incarnation]: LogName) => `${node} ${incarnation}`
 
-export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Setting) => {
+export const make = ({ awaitsSettling = false, hasSnapshots = true, maxItems = 3, size, topology }: Setting) => {
   const nodeIds = nodes(size)
   let now = 0
   let started = 0
@@ -83,6 +86,7 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
         topology,
         maxItems,
         hasSnapshots,
+        awaitsSettling,
         wantsConfirmation: false,
         limits: defaultLimits,
         millis: RepairPolicy.millisOf(RepairPolicy.standard)
@@ -96,7 +100,8 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
     appended: [],
     catchesUp: false,
     caughtUp: false,
-    settled: new Map()
+    settled: new Map(),
+    retired: []
   })
   const machines = nodeIds.map((_, index) => begin(index, 1_000))
 
@@ -160,6 +165,9 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
       }
       case "Settled":
         machine.settled = new Map(action.current)
+        return
+      case "Retired":
+        machine.retired.push(action.log)
         return
       case "CaughtUp":
         machine.caughtUp = true
