@@ -33,7 +33,7 @@ export const disturbedUntil = (conditions: Conditions, claim: Claim, now: number
   const { fullDisks, interventions, lasting, messages, stalls } = trouble
   const { inCharge, needs, node } = claim
   const network = networksOf(conditions)[lasting.filter(({ from }) => from <= now).length]!
-  if (!network.isUp(node) || !needs.every((need) => isMet(network, need, claim))) {
+  if (!meets(network, claim)) {
     return Infinity
   }
   const isOwn = (need: Needs[number]) => inCharge === node && (need === "the first node" || need === "the log's owner")
@@ -55,6 +55,17 @@ export const disturbedUntil = (conditions: Conditions, claim: Claim, now: number
 
 const ofMachine: ReadonlySet<string> = new Set(["pause", "crash", "fail-disk", "hang-disk"])
 const ofCluster: ReadonlySet<string> = new Set([...ofMachine, "cut", "drop"])
+
+/** Whether a node is up and reaches its needs, while these nodes are down and these links are cut. */
+export const meetsNeeds = (nodes: ReadonlyArray<NodeId>, faults: Outages): ((claim: Claim) => boolean) => {
+  const network = networkUnder(nodes, faults)
+  return (claim) => meets(network, claim)
+}
+
+type Outages = ReadonlyArray<Pick<Lasting, "down" | "links">>
+
+const meets = (network: Network, claim: Claim): boolean =>
+  network.isUp(claim.node) && claim.needs.every((need) => isMet(network, need, claim))
 
 const isMet = (network: Network, need: Needs[number], { inCharge, node, partner = node }: Claim): boolean => {
   const { hasMajority, nodes, reached } = network
@@ -103,7 +114,7 @@ const networksOf = Function.memoize(({ nodes, trouble }: Conditions): ReadonlyAr
   return Array.from({ length: lasting.length + 1 }, (_, count) => networkUnder(nodes, lasting.slice(0, count)))
 })
 
-const networkUnder = (nodes: ReadonlyArray<NodeId>, faults: ReadonlyArray<Lasting>) => {
+const networkUnder = (nodes: ReadonlyArray<NodeId>, faults: Outages) => {
   const cut = new Set(faults.flatMap(({ links }) => links.map(String)))
   const isUp = (server: string) => !faults.some(({ down }) => down.some((node) => node === server))
   const works = (one: string, other: string) =>

@@ -1,0 +1,172 @@
+/** A `TimedCluster` of one design, with a network that can fail, and the checks of what its nodes show. */
+import { Array, type Random } from "effect"
+import type { Check, Fault } from "../../../src/challenges/Guarantees.ts"
+import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import { direct, ring, star } from "../../../src/services/replication/Topology.ts"
+import * as Draw from "../../world/time/Draw.ts"
+import type { Problem } from "../swarm/Outcome.ts"
+import { meetsNeeds } from "../swarm/Reach.ts"
+import { waived } from "../swarm/Subjects.ts"
+import type { Design } from "./Designs.ts"
+import * as TimedCluster from "./TimedCluster.ts"
+
+export interface Trial {
+  /** Starts a node, whose clock is this far ahead. If the node is up, it crashes first. */
+  start(id: NodeId, aheadMillis?: number): void
+  crash(id: NodeId): void
+  /** Writes a new value at a node, if the node is up and takes writes. */
+  write(id: NodeId): void
+  setNetwork(network: Network): void
+  pass(millis: number): void
+  now(): number
+  /** Waits for the declared time. Then each node must show the writes of all nodes that the declaration joins it to. */
+  expectArrival(): void
+  /** The nodes that the declaration joins must have the same state, including the parts that no client sees yet. */
+  expectAgreement(): void
+  /** The problems that no exception for these faults waives, each with the events that led to it. */
+  problems(faults: ReadonlyArray<Fault>): ReadonlyArray<Problem>
+}
+
+export interface Network {
+  readonly cut: ReadonlyArray<Link>
+  /** The probabilities that a message is lost, and that it is up to `lateMillis` late. */
+  readonly loss?: number
+  readonly late?: number
+}
+
+export type Link = readonly [src: NodeId, dest: NodeId]
+
+export const lateMillis = 6_000
+
+/** All links between these nodes, in both directions. */
+export const linksOf = (nodeIds: ReadonlyArray<NodeId>): ReadonlyArray<Link> =>
+  Array.cartesian(nodeIds, nodeIds).filter(([src, dest]) => src !== dest)
+
+/** Whether a design declares that the writes of one node reach another, while only these nodes and links are out. */
+export const joins = (
+  { subject }: Design,
+  nodeIds: ReadonlyArray<NodeId>,
+  out: { readonly down: ReadonlyArray<NodeId>; readonly links: ReadonlyArray<Link> }
+): ((one: NodeId, other: NodeId) => boolean) => {
+  const meets = meetsNeeds(nodeIds, [out])
+  const reaches = (node: NodeId, partner: NodeId) =>
+    meets({ node, partner, inCharge: node, needs: subject.strategy.readAge.through })
+  return (one, other) => reaches(one, other) && reaches(other, one)
+}
+
+type Node = TimedCluster.Running<unknown, unknown>
+
+/** Starts all nodes, and gives them the time to meet. The seed draws the topology and the latency. */
+export const make = (design: Design, nodeIds: ReadonlyArray<NodeId>, random: Random.Random): Trial => {
+  const topology = Draw.pick(random, ["direct", "direct", "star", "ring"])
+  const latencyMillis = Draw.pick(random, [1, 5, 20, 100])
+  const fold = design.fold(nodeIds)
+  let network: Network = { cut: [] }
+  const events = [`${topology}, ${latencyMillis} ms a hop`]
+  const problems = new Map<Check, Problem>()
+  /** For each value, the node that wrote it, and the values that this node showed then. */
+  const writes: Array<{ readonly by: Node; readonly causes: ReadonlyArray<number> }> = []
+  /** The values that no running node showed after some crash. */
+  const mayBeLost = new Set<number>()
+  const lastShown = new Map<Node, ReadonlyArray<number>>()
+
+  const tell = (text: string) => void events.push(`${(cluster.now() / 1000).toFixed(3)} s: ${text}`)
+  const fail = (check: Check, text: string): void => {
+    if (!problems.has(check)) {
+      tell(text)
+      problems.set(check, { check, text: events.join("\n") })
+    }
+  }
+  const shownAt = (node: Node) => design.shown(node, nodeIds)
+  const stateOf = (node: Node) => fold.snapshot(node.state()).map((element) => JSON.stringify(element))
+
+  const checkOrder = (node: Node): void => {
+    const [before, shown] = [lastShown.get(node) ?? [], shownAt(node)]
+    lastShown.set(node, shown)
+    if (design.order === "total" && before.some((value, index) => value !== shown[index])) {
+      fail("consistency", `${node.id} has shown [${before}], and now shows [${shown}]`)
+    }
+    for (const value of design.order === "causal" ? shown.slice(before.length) : []) {
+      const missing = writes[value]!.causes.filter((cause) => !shown.includes(cause) && !mayBeLost.has(cause))
+      // This is not the check `isolation`. A restart waives that for what a node has forgotten, which is no cause here.
+      if (missing.length > 0) {
+        fail("consistency", `${node.id} shows ${value} without its causes [${missing}]`)
+      }
+    }
+  }
+
+  const cluster = TimedCluster.make({
+    nodeIds,
+    fold,
+    random,
+    topology: { direct, ring, star }[topology],
+    onChange: checkOrder,
+    delayOf: (src, dest) =>
+      network.cut.some((link) => link[0] === src && link[1] === dest) || Draw.chance(random, network.loss ?? 0)
+        ? undefined
+        : latencyMillis + (Draw.chance(random, network.late ?? 0) ? Draw.integerBelow(random, lateMillis) : 0)
+  })
+
+  const crash = (id: NodeId): void => {
+    if (cluster.running.has(id)) {
+      tell(`${id} crashes`)
+      cluster.crash(id)
+      const surviving = new Set([...cluster.running.values()].flatMap(shownAt))
+      writes.forEach((_, value) => surviving.has(value) || mayBeLost.add(value))
+    }
+  }
+
+  const joinedPairs = (): ReadonlyArray<readonly [Node, Node]> => {
+    const down = nodeIds.filter((id) => !cluster.running.has(id))
+    const isJoined = joins(design, nodeIds, { down, links: network.cut })
+    const nodes = [...cluster.running.values()]
+    return Array.cartesian(nodes, nodes).filter(([one, other]) => isJoined(one.id, other.id))
+  }
+
+  nodeIds.forEach((id) => cluster.start(id, 0))
+  cluster.pass(5_000)
+
+  return {
+    crash,
+    pass: cluster.pass,
+    now: cluster.now,
+    start: (id, aheadMillis = 0) => {
+      crash(id)
+      tell(`${id} starts, with its clock ${aheadMillis} ms ahead`)
+      cluster.start(id, aheadMillis)
+    },
+    write: (id) => {
+      const node = cluster.running.get(id)
+      const item = node && design.itemOf(writes.length, node, nodeIds)
+      if (node !== undefined && item !== undefined) {
+        tell(`${id} writes ${writes.length}`)
+        writes.push({ by: node, causes: shownAt(node) })
+        node.append(item)
+      }
+    },
+    setNetwork: (next) => {
+      network = next
+      tell(`cut [${next.cut.map((link) => link.join(">"))}], loss ${next.loss ?? 0}, late ${next.late ?? 0}`)
+    },
+    expectArrival: () => {
+      cluster.pass(1000 * design.subject.strategy.readAge.seconds)
+      for (const [writer, reader] of joinedPairs()) {
+        const shown = shownAt(reader)
+        const missing = writes.findIndex(({ by }, value) => by === writer && !shown.includes(value))
+        if (missing >= 0) {
+          fail("freshness", `${reader.id} lacks ${missing} of ${writer.id}`)
+        }
+      }
+    },
+    expectAgreement: () => {
+      for (const [one, other] of joinedPairs()) {
+        const missing = Array.difference(stateOf(one), stateOf(other))
+        if (missing.length > 0) {
+          fail("convergence", `${other.id} lacks ${missing} of ${one.id}`)
+        }
+      }
+    },
+    problems: (faults) =>
+      [...problems.values()].filter(({ check }) => !waived(design.subject, "memory", faults).includes(check))
+  }
+}
