@@ -157,10 +157,10 @@ describe("while the store is silent", () => {
   )
 })
 
-const startWithLimit = (limit: number, nodes = 1) => {
+const startWithLimit = (limit: number, nodes = 1, limitOfOthers = limit) => {
   const store = TestStore.make()
   const peer: TestPeer = (message) =>
-    JSON.stringify(message.body.to ?? "").length > limit
+    JSON.stringify(message.body.to ?? "").length > (message.src === "n0" ? limit : limitOfOthers)
       ? Effect.succeed({ type: "error", code: 12, text: "too long" })
       : store.peer(message)
   return TestCluster.start(layer, { nodes, peers: { "lin-kv": peer } })
@@ -200,6 +200,22 @@ describe("a store that refuses long values", () => {
           { code: undefined, offset: 1 }
         ]
       )
+    })
+  )
+
+  it.effect("causes a definite error only if the owner has refused the send too", () =>
+    Effect.gen(function* () {
+      // The name of a segment counts towards its length, so a record can be too long for only one of the nodes.
+      const cluster = yield* startWithLimit(600, 2, 400)
+      const key = keyOf("n0", cluster.nodeIds)
+      const send = (length: number) => cluster.node("n1").ask({ type: "send", key, msg: "m".repeat(length) })
+      assert.strictEqual((yield* withTime(send(700))).code, 12)
+      yield* cluster.cut("n0", "n1")
+      const [reply] = yield* withTime(
+        Effect.all([send(450), Effect.delay(cluster.heal, "1500 millis")], { concurrency: 2 }),
+        "4500 millis"
+      )
+      assert.include(reply, { type: "send_ok", offset: 0 })
     })
   )
 
