@@ -163,7 +163,7 @@ export const reusesPositions: Exception = {
   onlyAt: ["memory", "replicated"],
   waives: ["uniqueness", "consistency"],
   consequence:
-    "A node may use a position again, or one that readers have passed, so they can skip a record, and replicas can differ for good."
+    "A node may use a position that was used or read before. A reader can then skip a record, and replicas can differ for good."
 }
 
 /** Replication in the order of Lamport clocks. A node must catch up before it answers the requests `before`. */

@@ -88,7 +88,12 @@ export const make = <State, Item>(setting: Setting<State, Item>): TimedCluster<S
     let isCaughtUp = false
     const wallMillis = () => Math.floor(firstMillis + now + aheadMillis)
     const options = optionsOf(fold, topology, state)
-    const settings = settingsOf(options, { id, nodeIds }, "memory", defaultLimits)
+    const settings = settingsOf(
+      options,
+      { id, nodeIds: nodeIds as [NodeId, ...Array<NodeId>] },
+      "memory",
+      defaultLimits
+    )
     const incarnation = runSync(Effect.provideService(Incarnation.make, Clock.Clock, showing(wallMillis())))
     const replica = Replica.make(settings, incarnation, random.nextIntUnsafe(), now)
     const application = Application.make(options, nodeIds)

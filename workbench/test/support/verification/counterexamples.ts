@@ -58,6 +58,7 @@ export const counterexamples = [
   run("5c leaderless", 1, "steady", "memory", "crashStop"),
   run("5c leaderless", 5, "returning", "memory", "restart", "overlappingRestarts"),
   run("5c leaderless", 37, "returning", "memory", "restart", "clockSkew"),
+  run("5c leaderless", 107_019, "steady", "memory", "restart", "clockSkew", "partition"),
   run("5c leaderless", 159_589, "steady", "memory", "restart", "clockSkew", "partition", "lastingPartition"),
   run("append raft", 19, "idle", "memory", "restart", "clockSkew", "partition"),
   run("append raft", 22, "returning", "memory", "restart", "clockSkew", "partition"),
