@@ -118,7 +118,7 @@ describe.each(challenges.filter(({ workload }) => !withoutValues.has(workload)))
         if (accepted.includes(text)) {
           assert.match(reply.type, /_ok$/, `${text}: ${JSON.stringify(reply["text"])}`)
         } else {
-          isError(reply, 12, "Expected")
+          isError(reply, 12, /Expected|^the request is nested deeper than 1000 levels$/)
         }
       }
       yield* pass("3 seconds")
