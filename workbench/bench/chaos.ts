@@ -27,7 +27,7 @@ import { ClusterName } from "../nats/NatsCluster.ts"
 import * as NatsNode from "../nats/NatsNode.ts"
 import { sendSignal } from "../world/hosts/process/Process.ts"
 import * as Text from "../plan/Text.ts"
-import * as NatsServer from "../test/support/nats/NatsServer.ts"
+import * as NatsServer from "../testbed/NatsServer.ts"
 import { untilUp } from "./untilUp.ts"
 import { longValues, workloads, type Written } from "./chaos/workloads.ts"
 

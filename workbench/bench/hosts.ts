@@ -2,7 +2,7 @@
 import { Array, Console, Duration, Effect, Fiber, FileSystem, Result, Schedule, Schema, Stream } from "effect"
 import { clientOperations, type History, nodeIndex } from "../record/History.ts"
 import * as HistoryFile from "../stored-runs/HistoryFile.ts"
-import * as NatsServer from "../test/support/nats/NatsServer.ts"
+import * as NatsServer from "../testbed/NatsServer.ts"
 import { untilUp } from "./untilUp.ts"
 import * as Hosts from "./hosts/Hosts.ts"
 

@@ -34,6 +34,7 @@ const sources: { readonly [check: string]: ReadonlyArray<string> } = {
   "tools/testOnOldestNode.sh": [...packaging, "src/"],
   "workbench/test/action.": [...packaging, "action.yml"],
   "workbench/test/exports/": packaging,
+  "workbench/test/nats/": ["workbench/testbed/NatsServer.ts"],
   "workbench/test/nix/run.sh": [...packaging, "flake.lock", "flake.nix", "nix/", "workbench/test/nix/"],
   "workbench/test/nodes/": [
     "workbench/checkers/",

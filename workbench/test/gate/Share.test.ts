@@ -46,7 +46,7 @@ describe("the short gate", () => {
 
   it.each([
     ["workbench/nats/Bucket.ts", "workbench/test/nats/NatsStores.slow.test.ts"],
-    ["workbench/test/support/nats/NatsServer.ts", "workbench/test/nats/NatsStores.slow.test.ts"],
+    ["workbench/testbed/NatsServer.ts", "workbench/test/nats/NatsStores.slow.test.ts"],
     ["workbench/test/nats/NatsNode.slow.test.ts", "workbench/test/nats/NatsNode.slow.test.ts"],
     ["src/services/storage/lock.ts", "test/services/storage/lock.slow.test.ts"],
     ["src/challenges/lin-kv/raft.ts", "workbench/test/challenges/lin-kv/mistakes.slow.test.ts"],

@@ -4,7 +4,7 @@ import { Duration, Effect, Option, Schedule, Schema } from "effect"
 import * as Bucket from "../../nats/Bucket.ts"
 import { Nats } from "../../nats/Nats.ts"
 import { fromClient } from "../../nats/NatsError.ts"
-import * as NatsServer from "../support/nats/NatsServer.ts"
+import * as NatsServer from "../../testbed/NatsServer.ts"
 
 describe.skipIf(!NatsServer.isInstalled)("Bucket", () => {
   it.live("sets a key only if it is at the expected revision", () =>

@@ -11,7 +11,7 @@ import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import * as TestOptions from "../../run/TestOptions.ts"
 import { judge } from "../../run/TestResult.ts"
 import { kafka } from "../../testbed/wrong/kafka.ts"
-import * as NatsServer from "../support/nats/NatsServer.ts"
+import * as NatsServer from "../../testbed/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
 

@@ -4,7 +4,7 @@ import { Context, Duration, Effect, FileSystem, Layer, Queue, References, Schedu
 import * as Bucket from "../../nats/Bucket.ts"
 import { Heartbeat } from "../../nats/connect.ts"
 import { Nats } from "../../nats/Nats.ts"
-import * as NatsServer from "../support/nats/NatsServer.ts"
+import * as NatsServer from "../../testbed/NatsServer.ts"
 
 const text = (data: Uint8Array) => new TextDecoder().decode(data)
 

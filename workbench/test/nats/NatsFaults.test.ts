@@ -6,7 +6,7 @@ import { Nats } from "../../nats/Nats.ts"
 import * as NatsTransport from "../../nats/NatsTransport.ts"
 import type { Body } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import * as NatsServer from "../support/nats/NatsServer.ts"
+import * as NatsServer from "../../testbed/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
 const [n0, n1, n2, c1] = ["n0", "n1", "n2", "c1"].map((name) => NodeId.make(name)) as [NodeId, NodeId, NodeId, NodeId]

@@ -9,7 +9,7 @@ import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { echo } from "../../../test/support/services/testChallenges.ts"
 import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
-import * as NatsServer from "../support/nats/NatsServer.ts"
+import * as NatsServer from "../../testbed/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
 const candidate = { challenge: "1", strategy: "echo", build: "1", size: 3, replicas: 3 }

@@ -16,7 +16,7 @@ import { LinKv } from "../../../src/services/kv/Kv.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import type { Transport } from "../../../src/services/transport/Transport.ts"
 import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
-import * as NatsServer from "../support/nats/NatsServer.ts"
+import * as NatsServer from "../../testbed/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
 const [n0, n1, n2] = ["n0", "n1", "n2"].map((name) => NodeId.make(name)) as [NodeId, NodeId, NodeId]

@@ -19,7 +19,7 @@ import { realTime } from "../../world/time/Timeline.ts"
 import * as Seeds from "../../world/time/Seeds.ts"
 import type { AnyWorkload } from "../../workloads/Workload.ts"
 import { workloads } from "../../workloads/Workloads.ts"
-import * as NatsServer from "../support/nats/NatsServer.ts"
+import * as NatsServer from "../../testbed/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
 const concurrency = 6

@@ -13,7 +13,7 @@ import { KeyValue, Timestamp } from "../../../src/protocol/Services.ts"
 import { fromStore } from "../../../src/services/kv/Kv.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
-import * as NatsServer from "../support/nats/NatsServer.ts"
+import * as NatsServer from "../../testbed/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
 

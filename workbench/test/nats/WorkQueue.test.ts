@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Duration, Effect, Fiber, Schema } from "effect"
 import * as WorkQueue from "../../nats/WorkQueue.ts"
-import * as NatsServer from "../support/nats/NatsServer.ts"
+import * as NatsServer from "../../testbed/NatsServer.ts"
 
 const open = WorkQueue.open("jobs", Schema.fromJsonString(Schema.Int))
 const second = Duration.seconds(1)

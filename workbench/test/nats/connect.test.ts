@@ -6,7 +6,7 @@ import { Context, Duration, Effect, FileSystem, Layer, Redacted, References } fr
 import { ConnectTimeout } from "../../nats/connect.ts"
 import { Nats } from "../../nats/Nats.ts"
 import type * as Settings from "../../nats/Settings.ts"
-import * as NatsServer from "../support/nats/NatsServer.ts"
+import * as NatsServer from "../../testbed/NatsServer.ts"
 import * as Operator from "../support/nats/Operator.ts"
 
 /** Certificates for 127.0.0.1 that expire in a hundred years, for these tests only. */

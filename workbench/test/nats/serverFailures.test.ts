@@ -16,7 +16,7 @@ import { Nats } from "../../nats/Nats.ts"
 import { bucket, ClusterName } from "../../nats/NatsCluster.ts"
 import * as NatsNode from "../../nats/NatsNode.ts"
 import * as NatsStores from "../../nats/NatsStores.ts"
-import * as NatsServer from "../support/nats/NatsServer.ts"
+import * as NatsServer from "../../testbed/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
 const n0 = NodeId.make("n0")

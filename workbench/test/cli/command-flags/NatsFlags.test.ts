@@ -4,7 +4,7 @@ import { ConfigProvider, Effect, Option } from "effect"
 import { Command } from "effect/cli"
 import * as NatsFlags from "../../../cli/command-flags/NatsFlags.ts"
 import { Nats } from "../../../nats/Nats.ts"
-import * as NatsServer from "../../support/nats/NatsServer.ts"
+import * as NatsServer from "../../../testbed/NatsServer.ts"
 
 /** Connects as a command with these arguments and this environment would. */
 const connect = (args: ReadonlyArray<string>, env: Record<string, string> = {}) => {

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as NatsServer from "../../support/nats/NatsServer.ts"
+import * as NatsServer from "../../../testbed/NatsServer.ts"
 import { Bundle } from "../../support/cli/Bundle.ts"
 import { run, start } from "../../support/cli/Process.ts"
 

@@ -3,7 +3,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, FileSystem, Schedule } from "effect"
 import { FetchHttpClient, HttpBody, HttpClient } from "effect/http"
-import * as NatsServer from "../../../support/nats/NatsServer.ts"
+import * as NatsServer from "../../../../testbed/NatsServer.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { run, start } from "../../../support/cli/Process.ts"
 

@@ -8,7 +8,7 @@ import { Nats } from "../../../../nats/Nats.ts"
 import { Refused } from "../../../../nats/NatsError.ts"
 import * as NatsNode from "../../../../nats/NatsNode.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
-import * as NatsServer from "../../../support/nats/NatsServer.ts"
+import * as NatsServer from "../../../../testbed/NatsServer.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { run } from "../../../support/cli/Process.ts"
 

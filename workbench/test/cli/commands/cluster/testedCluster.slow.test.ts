@@ -1,7 +1,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Layer, Schedule } from "effect"
-import * as NatsServer from "../../../support/nats/NatsServer.ts"
+import * as NatsServer from "../../../../testbed/NatsServer.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { run, start } from "../../../support/cli/Process.ts"
 

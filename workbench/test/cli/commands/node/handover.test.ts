@@ -5,7 +5,7 @@ import { ClusterName, subject } from "../../../../nats/NatsCluster.ts"
 import { Nats } from "../../../../nats/Nats.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
 import * as LogFormat from "../../../../../src/services/storage/LogFormat.ts"
-import * as NatsServer from "../../../support/nats/NatsServer.ts"
+import * as NatsServer from "../../../../testbed/NatsServer.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { start } from "../../../support/cli/Process.ts"
 

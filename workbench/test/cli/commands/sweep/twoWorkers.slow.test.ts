@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
-import * as NatsServer from "../../../support/nats/NatsServer.ts"
+import * as NatsServer from "../../../../testbed/NatsServer.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { parsed } from "../../../support/cli/Printed.ts"
 import { bothWays, counted } from "../../../support/cli/commands/sweep/sweeping.ts"

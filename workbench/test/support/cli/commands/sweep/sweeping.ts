@@ -1,6 +1,6 @@
 /** A sweep over two workers, one of which is killed in the midst of it, and the same on the cores of this machine. */
 import { Effect } from "effect"
-import * as NatsServer from "../../../nats/NatsServer.ts"
+import * as NatsServer from "../../../../../testbed/NatsServer.ts"
 import { parsed, temporaryDirectory } from "../../Printed.ts"
 import { run, start } from "../../Process.ts"
 

@@ -12,9 +12,9 @@ import { type ChildProcess, execFileSync, spawn } from "node:child_process"
 import { type AddressInfo, createServer, type Server } from "node:net"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Array, Context, Duration, Effect, FileSystem, Layer, References, Result, Schedule, Schema } from "effect"
-import { ReconnectWait } from "../../../nats/connect.ts"
-import { Nats } from "../../../nats/Nats.ts"
-import * as Settings from "../../../nats/Settings.ts"
+import { ReconnectWait } from "../nats/connect.ts"
+import { Nats } from "../nats/Nats.ts"
+import * as Settings from "../nats/Settings.ts"
 
 /** Debian installs it in a folder that is only in root's `PATH`. */
 export const env = { ...process.env, PATH: `${process.env["PATH"]}:/usr/sbin` }
@@ -44,7 +44,7 @@ export class NatsServer extends Context.Service<
     /** Kills it and copies its data. Returns the effect that brings this state back, which needs the server killed. */
     readonly backUp: Effect.Effect<Effect.Effect<void>>
   }
->()("workbench/test/nats/NatsServer") {}
+>()("workbench/testbed/NatsServer") {}
 
 /** Starts a server, with optional further arguments, and kills it when the scope closes. */
 export const layer = (args: ReadonlyArray<string> = []): Layer.Layer<NatsServer> => Layer.orDie(layerOrExited(args))
