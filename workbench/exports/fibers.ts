@@ -12,6 +12,7 @@ import * as FiberOrder from "../world/time/FiberOrder.ts"
 import * as Seeds from "../world/time/Seeds.ts"
 import * as DefaultScheduler from "./vitest/DefaultScheduler.ts"
 import * as FailedTest from "./vitest/FailedTest.ts"
+import { realMillis } from "./vitest/RealWork.ts"
 import * as Switches from "./vitest/Switches.ts"
 
 /** A race that one seed in 30 shows is missed in one test of a thousand. */
@@ -76,74 +77,79 @@ const register = (scheduler: DefaultScheduler.DefaultScheduler): void => {
       return
     }
     scheduler.order = undefined
-    const error = task.result?.state === "fail" ? task.result.errors?.at(-1) : undefined
     if (seed === undefined) {
       repeats.startsFibers = scheduler.operations > began.operations
       repeats.usualMillis = millis
-    } else if (error !== undefined) {
-      const failure = task.context.signal.aborted ? "hangs" : "fails"
-      const quietMillis = Math.max(minQuietMillis, 2 * repeats.usualMillis, failure === "hangs" ? 0 : 2 * millis)
-      const failsAgain = Effect.flatMap(orderOf(seed), (order) =>
-        // The finalizers of an aborted run must not take the turns of the next run.
-        DefaultScheduler.untilIdle(scheduler).pipe(
-          Effect.andThen(Effect.promise(() => runAgain(task, scheduler, order, quietMillis))),
-          Effect.map((outcome) => outcome === failure)
-        )
-      )
-      const switches = await Effect.runPromise(Switches.explain("random", failsAgain))
-      const lines = [
-        ...(failure === "hangs" && switches.length > 0 ? ["The test hangs in this order of fibers."] : []),
-        ...switches,
-        "If the test relies on the usual order of fibers, exempt it with the option { repeats: 0 }.",
-        `To run it again: ${FailedTest.command(seed, { task })}`
-      ]
-      error.message += `\n\n${lines.join("\n")}`
+    }
+    const hangs = task.context.signal.aborted
+    if (task.result?.state !== "fail" || !repeats.startsFibers || (seed === undefined && !hangs)) {
+      return
+    }
+    const usualMillis = seed === undefined ? maxQuietMillis / 2 : repeats.usualMillis
+    const quietMillis = Math.max(minQuietMillis, 2 * usualMillis, hangs ? 0 : 2 * millis)
+    const again = Effect.gen(function* () {
+      const order = seed === undefined ? undefined : yield* orderOf(seed)
+      // The finalizers of an aborted run must not take the turns of the next run.
+      yield* DefaultScheduler.untilIdle(scheduler)
+      const signal = yield* Effect.abortSignal
+      return yield* Effect.promise(() => runAgain(task, scheduler, order, quietMillis, signal))
+    })
+    const mode = seed === undefined ? "fifo" : "random"
+    const failure = hangs ? FailedTest.hang : "fails"
+    const found = await Effect.runPromise(
+      Switches.explain({ mode, failure, again, isAlone: true, namesTimeouts: true })
+    )
+    if (seed !== undefined) {
+      const title = hangs && found.length > 0 ? ["The test hangs in this order of fibers."] : []
+      FailedTest.append(task, [...title, ...found, `To run it again: ${FailedTest.command(seed, { task })}`])
+    } else if (found.length > 0) {
+      FailedTest.append(task, ["The test was run again, until its fibers stood still or its time ran out.", ...found])
     }
   }, FailedTest.usualTimeout())
 }
 
-/** Fake timers replace the globals, but not this function. */
-const realMillis = performance.now.bind(performance)
-
 const minQuietMillis = 25
+
+/** For a test that hangs in its unchanged run, whose usual duration is unknown. */
+const maxQuietMillis = 1000
 
 /**
  * Runs the function of a test, without its hooks. A search cannot wait for Vitest's timeout in each run, so the test
- * counts as hanging once no fiber has run for `quietMillis`.
+ * counts as hanging once no fiber has run for `quietMillis`, or once that timeout has passed. Returns the name of its failure.
  */
 const runAgain = async (
   task: RunnerTestCase,
   scheduler: DefaultScheduler.DefaultScheduler,
   order: FiberOrder.FiberOrder | undefined,
-  quietMillis: number
-): Promise<"passes" | "fails" | "hangs"> => {
-  const { promise: quiet, resolve } = Promise.withResolvers<"hangs">()
+  quietMillis: number,
+  signal: AbortSignal
+): Promise<string | undefined> => {
+  const { promise: quiet, resolve } = Promise.withResolvers<string>()
+  const endMillis = realMillis() + (task.timeout || Infinity)
   let operations = scheduler.operations
   const timer = setInterval(() => {
-    if (operations === scheduler.operations) {
-      resolve("hangs")
+    if (operations === scheduler.operations || realMillis() > endMillis) {
+      resolve(FailedTest.hang)
     }
     operations = scheduler.operations
   }, quietMillis)
 
   // After a timeout, the test's own signal is aborted.
-  const { signal } = task.context
-  const controller = new AbortController()
-  Object.assign(task.context, { signal: controller.signal })
-  const errors = task.result!.errors!
+  const { signal: own } = task.context
+  Object.assign(task.context, { signal })
+  const errors = (task.result!.errors ??= [])
   const errorCount = errors.length
   scheduler.order = order
   const ended = (async () => TestRunner.getTestFn(task)())().then(
     // `expect.soft` adds an error instead of throwing it.
-    () => (errors.length > errorCount ? "fails" : "passes"),
-    () => "fails" as const
+    () => (errors.length > errorCount ? "fails" : undefined),
+    () => "fails"
   )
   const outcome = await Promise.race([ended, quiet])
   scheduler.order = undefined
   clearInterval(timer)
-  controller.abort()
   errors.length = errorCount
-  Object.assign(task.context, { signal })
+  Object.assign(task.context, { signal: own })
   return outcome
 }
 

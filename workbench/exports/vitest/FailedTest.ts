@@ -1,8 +1,10 @@
 /** The output of a failed test: the command that repeats its seed, and the folder in which the run is stored. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Cause, Context, Effect, Option, Path, Schema } from "effect"
+import { Cause, Context, Effect, Exit, Hash, Option, Path, Predicate, Result, Schema } from "effect"
 import { createRequire } from "node:module"
 import { relative } from "node:path"
+import { inspect } from "node:util"
+import type { RunnerTestCase } from "vitest"
 import * as PageData from "../../pages/data/PageData.ts"
 import * as PageFile from "../../pages/files/PageFile.ts"
 import type { ClientBinding } from "../../record/History.ts"
@@ -10,6 +12,7 @@ import { runner } from "../../plan/PackageManager.ts"
 import * as RunFolder from "../../stored-runs/RunFolder.ts"
 import { format } from "../../plan/TestReport.ts"
 import * as FiberOrder from "../../world/time/FiberOrder.ts"
+import { Stuck } from "../../world/time/VirtualTime.ts"
 import type { TestRecord } from "../../run/TestProgram.ts"
 
 /** The environment variable with the only seed to run. */
@@ -37,15 +40,62 @@ export const command = (seed: string, { task }: TestContext): string => {
   return `${fibers}${variable}=${/^[\w-]+$/.test(seed) ? seed : `'${seed}'`} ${runner()} vitest run ${file} -t '${name}'`
 }
 
-/** Adds lines to the message of the error that a test failed with. */
-export const explain = (cause: Cause.Cause<unknown>, lines: ReadonlyArray<string>): Effect.Effect<void> =>
+/** The name of the failure of a test that never ends. */
+export const hang = "a hang"
+
+/** The name of the way in which a test has failed. Undefined if it has passed. */
+export const outcomeOf = (exit: Exit.Exit<unknown, unknown>): string | undefined =>
+  Exit.isSuccess(exit)
+    ? undefined
+    : attempt(() => Cause.squash(exit.cause) instanceof Stuck)
+      ? hang
+      : errorOf(exit.cause).name
+
+/**
+ * Fails with the error of a test, and these lines after its message. The error is a plain copy: the original may be
+ * frozen or shared between tests, and Vitest would print what its `toJSON` returns, or only the parts of an aggregate.
+ */
+export const fail = (cause: Cause.Cause<unknown>, lines: ReadonlyArray<string>): Effect.Effect<never> =>
   Effect.suspend(() => {
-    const squashed = Cause.squash(cause)
-    const error = squashed instanceof Error ? squashed : new Error(Cause.pretty(cause))
-    // The `message` of a tagged error is often a getter.
-    Object.defineProperty(error, "message", { value: `${error.message}\n\n${lines.join("\n")}`, writable: true })
-    return error === squashed ? Effect.void : Effect.die(error)
+    const error = errorOf(cause)
+    return Effect.die(Object.assign(error, withLines(error.message, error.stack, lines)))
   })
+
+/** A new `Error` with the name, message, stack and fields of any value that a test can fail with. */
+export const errorOf = (cause: Cause.Cause<unknown>): Error => {
+  const value = Cause.squash(cause)
+  /** Even reading a field can throw. */
+  const read = (key: string): unknown => attempt(() => (value as Record<string, unknown>)[key])
+  const text = (key: string) => Option.getOrUndefined(Option.liftPredicate(read(key), Predicate.isString))
+  const message = Predicate.isString(value) ? value : (text("message") ?? attempt(() => inspect(value)))
+  const error = new Error(message ?? "The test has failed with a value that cannot be printed")
+  const fields = Predicate.isString(value) || text("message") === undefined ? [] : attempt(() => Object.keys(value!))
+  for (const key of [...(fields ?? []), "cause", "errors"]) {
+    if (key !== "message" && key !== "toJSON" && read(key) !== undefined) {
+      Object.assign(error, { [key]: read(key) })
+    }
+  }
+  error.name = text("name") ?? text("_tag") ?? "Error"
+  error.stack = text("stack") ?? String(error)
+  return error
+}
+
+const attempt = <A>(compute: () => A): A | undefined => Result.getOrUndefined(Result.try(compute))
+
+/** Adds lines to the last error that Vitest has recorded for a test. Vitest has serialised it to a value of any shape. */
+export const append = ({ result }: RunnerTestCase, lines: ReadonlyArray<string>): void => {
+  const errors = (result!.errors ??= [])
+  const last: unknown = errors.pop()
+  const error = Predicate.isObject(last) ? last : {}
+  const message = Predicate.isString(error["message"]) ? error["message"] : inspect(last ?? [])
+  errors.push({ ...error, ...withLines(message, error["stack"], lines) })
+}
+
+/** Vitest prints one message for all errors with the same stack, so the stack gets a digest of the lines. */
+const withLines = (message: string, stack: unknown, lines: ReadonlyArray<string>) => ({
+  message: `${message}\n\n${lines.join("\n")}`,
+  stack: `${Predicate.isString(stack) ? stack : ""}\n(explanation ${Hash.string(lines.join()) >>> 0})`
+})
 
 /** Vitest has no public function that returns its configuration to a test. */
 const worker = Schema.decodeUnknownOption(

@@ -2,7 +2,7 @@
  * Defines tests that run with one seed after another, and their variants: `.skip`, `.only` and `.each`, like those of
  * `it.effect`.
  */
-import { Effect } from "effect"
+import { Effect, Option } from "effect"
 import { it as vitest, type TestContext } from "vitest"
 import type * as FiberOrder from "../../world/time/FiberOrder.ts"
 import * as FailedTest from "./FailedTest.ts"
@@ -26,20 +26,34 @@ export type It = (
   test: (context: TestContext) => Promise<void>
 ) => void
 
-/** Defines a test that runs `run` with each seed. */
+/** Defines a test that runs `run` with each seed. `afterTimeout` explains the seed during which the time ran out. */
 export const define = <E>(
   it: It,
   name: string,
   { seeds = 1, timeout = FailedTest.usualTimeout() }: Options,
-  run: (seed: string, context: TestContext) => Effect.Effect<unknown, E>
+  run: (seed: string, context: TestContext) => Effect.Effect<unknown, E>,
+  afterTimeout: (seed: string) => Effect.Effect<ReadonlyArray<string>> = () => Effect.succeed([])
 ): void =>
   // Repeating a test would only repeat its seeds.
-  it(name, { timeout, repeats: 0 }, (context) =>
-    Effect.runPromise(
-      Effect.forEach(FailedTest.seeds(seeds), (seed) => run(seed, context), { discard: true }),
+  it(name, { timeout, repeats: 0 }, (context) => {
+    let current = ""
+    context.onTestFailed(async ({ task }) => {
+      if (context.signal.aborted) {
+        const found = await Effect.runPromise(Effect.timeoutOption(afterTimeout(current), afterTimeoutMillis))
+        FailedTest.append(task, [
+          `The time ran out during seed ${current}.`,
+          ...Option.getOrElse(found, () => []),
+          `To run it again: ${FailedTest.command(current, context)}`
+        ])
+      }
+    }, 0)
+    return Effect.runPromise(
+      Effect.forEach(FailedTest.seeds(seeds), (seed) => run((current = seed), context), { discard: true }),
       { signal: context.signal }
     )
-  )
+  })
+
+const afterTimeoutMillis = 15_000
 
 /** The function that defines a test, with `.skip` and `.only`. */
 export const withVariants = <Define extends object>(of: (it: It) => Define) =>

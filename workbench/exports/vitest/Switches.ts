@@ -1,65 +1,104 @@
-/** Reduces a failure to the fewest switches between fibers, and finds the source lines around each switch. */
-import { Array as Arr, Clock, Effect, Fiber, Function, Option, type Scope, Semaphore, Utils } from "effect"
-import { existsSync, readFileSync } from "node:fs"
-import { relative } from "node:path"
+/** Reduces a failure to the fewest switches between fibers, and explains it by the lines of a recorded run. */
+import { Array as Arr, Clock, Context, Effect, Function, Option, type Scope, Semaphore } from "effect"
 import { minimize } from "../../search/shrink/Shrink.ts"
 import { type Mode, Search, type Switch } from "../../world/time/FiberOrder.ts"
 import { replace } from "../../world/time/HostWork.ts"
+import { hang } from "./FailedTest.ts"
+import * as Trace from "./Trace.ts"
+import * as TraceText from "./TraceText.ts"
+
+export interface Test {
+  readonly mode: Mode | undefined
+  /** The name of the way in which the test has failed, see `FailedTest.outcomeOf`. */
+  readonly failure: string | undefined
+  /** Repeats the test with its seed, and returns the name of its failure. Its fibers may live until the scope closes. */
+  readonly again: Effect.Effect<string | undefined, never, Scope.Scope>
+  /** Whether all new fibers belong to the test. Otherwise its fibers inherit the context of `again`. */
+  readonly isAlone?: boolean
+  /** Whether to name timeouts that no switch has caused. In a cluster, most timeouts are routine. */
+  readonly namesTimeouts?: boolean
+}
 
 /** How long the search may take, how many switches it explains, and how far it moves each. */
 const limits = { millis: 15_000, switches: 5, turns: 50, operations: 100 }
 
 /** A search replaces global methods, so concurrent tests take turns. */
 const exclusively = Function.flow(
-  Effect.scoped<ReadonlyArray<string>, never, Scope.Scope>,
+  // The test has printed its output once already.
+  (search: Effect.Effect<ReadonlyArray<string>>) =>
+    Effect.scoped(Effect.andThen(replace(console, "log", Function.constVoid), search)),
   Semaphore.makeUnsafe(1).withPermits(1)
 )
 
-/**
- * Returns lines for the error of a failed test, or none if the test also fails without switches. `failsAgain` repeats
- * the test with its seed, and returns whether it fails in the same way.
- */
-export const explain = Effect.fnUntraced(function* (mode: Mode | undefined, failsAgain: Effect.Effect<boolean>) {
-  if (mode !== "random") {
-    return []
-  }
-  // The test has printed its output once already.
-  yield* replace(console, "log", Function.constVoid)
+/** Returns lines for the error of a failed test: the switches that it needs, its timeouts, and where it hangs. */
+export const explain = Effect.fnUntraced(function* (test: Test) {
+  const outcomeWith = (search: (typeof Search)["Service"]) =>
+    Effect.scoped(Effect.provideService(test.again, Search, search))
   const endMillis = (yield* Clock.currentTimeMillis) + limits.millis
   const fails = (switches: ReadonlyArray<Switch>) =>
     Effect.flatMap(Clock.currentTimeMillis, (now) =>
-      now > endMillis ? Effect.succeed(false) : Effect.provideService(failsAgain, Search, { switches })
+      now > endMillis ? Effect.succeed(false) : Effect.map(outcomeWith({ switches }), (name) => name === test.failure)
     )
+  const unswitched = test.mode === "random" ? yield* outcomeWith({ switches: [] }) : test.failure
+  if (unswitched === test.failure) {
+    return test.failure === hang || test.namesTimeouts ? (yield* recorded(test, [])).ending : []
+  }
   const drawn: Array<Switch> = []
-  const recorded = Effect.provideService(failsAgain, Search, { onSwitch: (made) => drawn.push(made) })
-  if ((yield* fails([])) || !(yield* recorded) || drawn.length === 0) {
+  if ((yield* outcomeWith({ onSwitch: (made) => drawn.push(made) })) !== test.failure || drawn.length === 0) {
     return []
   }
   const left = yield* minimize(drawn, fails)
   const fewest = Option.getOrElse(yield* Effect.findFirst(singlesFor(left), fails), () => left)
-  const all = drawn.length === 1 ? "1 switch" : `${drawn.length} switches`
-  const summary = `It passes without the seed's ${all} between fibers, and fails with ${fewest.length}.`
+  const all = `the seed's ${drawn.length === 1 ? "1 switch" : `${drawn.length} switches`} between fibers`
+  const summary =
+    unswitched === undefined
+      ? `It passes without ${all}, and fails with ${fewest.length}.`
+      : `It fails in another way without ${all}, and in this way with ${fewest.length}.`
   if (fewest.length > limits.switches) {
-    return [summary]
+    return [summary, ...(yield* recorded(test, fewest)).ending]
   }
   // The earliest and the latest position at which a switch still fails the test enclose the critical section.
-  const [earliest, latest] = yield* Effect.forEach([-1, 1], (step) =>
-    Effect.flatMap(moved(fewest, step, fails), (switches) => placesOf(switches, failsAgain))
-  )
-  const lines = [summary]
-  for (const [index, { after, before, others, title }] of earliest!.entries()) {
-    const next = latest![index]?.before ?? before
-    const around = after === next ? quote("at", after) : [...quote("after", after), ...quote("before", next)]
-    lines.push(title, ...around, ...others.flatMap((place) => quote("meanwhile", place)))
-  }
-  return earliest!.some(({ isFirstTurn }) => isFirstTurn) ? [...lines, ...aboutFirstTurn] : lines
+  const first = yield* moved(fewest, -1, fails)
+  const earliest = yield* recorded(test, first)
+  const latest = yield* recorded(test, yield* moved(fewest, 1, fails))
+  const gaps = [...earliest.marks].flatMap(([turn, mark]) => {
+    const isLate = mark.isFirstTurn && first.length === 1 && first[0]![1] === firstOperation
+    return TraceText.gap(mark, latest.marks.get(turn) ?? mark, isLate)
+  })
+  return [summary, ...gaps, ...earliest.ending]
 }, exclusively)
 
-/** Whether such a switch can happen in production depends on callers that the test does not show. */
-const aboutFirstTurn = [
-  "The failure needs a switch in a fiber's first turn. Effect makes one if the fiber does more work before these lines.",
-  "If it never does, wrap the code that starts it in Effect.provideService(Scheduler.PreventSchedulerYield, true)."
-]
+/** Returns where the fibers wait if a test hangs with all switches of its seed. */
+export const whereItHangs = (test: Test): Effect.Effect<ReadonlyArray<string>> =>
+  exclusively(Effect.map(recorded(test), ({ ending }) => ending))
+
+/** Repeats a test with these switches. Returns each by its turn, and the lines about the rest of the run. */
+const recorded = Effect.fnUntraced(function* (test: Test, switches?: ReadonlyArray<Switch>) {
+  const marks = new Map<number, TraceText.Mark>()
+  const search: (typeof Search)["Service"] = {
+    ...(switches && { switches }),
+    onSwitch: ([turn], fiber, isFirstTurn = false) => {
+      const traced = fiber && trace.fibers.get(fiber)
+      // A fiber that began before the recording has no lines.
+      if (fiber === undefined || traced !== undefined) {
+        marks.set(turn, { trace, at: traced && Trace.positionOf(traced), index: trace.steps.length, isFirstTurn })
+      }
+    }
+  }
+  const trace = yield* Trace.record((context) => test.isAlone === true || Context.get(context, Search) === search)
+  if ((yield* Effect.provideService(test.again, Search, search)) !== test.failure) {
+    return { marks: new Map<number, TraceText.Mark>(), ending: [] }
+  }
+  const hangs = test.failure === hang
+  const ending = [
+    ...(hangs || test.namesTimeouts ? TraceText.interruptions(trace, switches ? [...marks.values()] : [], hangs) : []),
+    ...(hangs ? [...TraceText.failures(trace), ...TraceText.waits(trace)] : [])
+  ]
+  return { marks, ending }
+}, Effect.scoped)
+
+/** The earliest operation of a turn before which a fiber can be preempted. */
+const firstOperation = 2
 
 /**
  * Single switches that may replace several. A switch can change the numbers of later turns, and may be needed only for
@@ -85,7 +124,7 @@ const moved = Effect.fnUntraced(function* (
 ) {
   let best = switches
   for (const [index, [turn, first]] of switches.entries()) {
-    for (let to = first + step; to >= 2 && Math.abs(to - first) <= limits.operations; to += step) {
+    for (let to = first + step; to >= firstOperation && Math.abs(to - first) <= limits.operations; to += step) {
       if (!(yield* fails(best.with(index, [turn, to])))) {
         break
       }
@@ -94,61 +133,3 @@ const moved = Effect.fnUntraced(function* (
   }
   return best
 })
-
-/** A fiber has reached a `yield*`, or has received its result. */
-interface Step {
-  readonly fiber: unknown
-  readonly isDone: boolean
-  readonly stack?: string
-}
-
-/** Repeats a test, and records every `yield*` of an effect: each calls `SingleShotGen.next` on entry and on return. */
-const placesOf = Effect.fnUntraced(function* (switches: ReadonlyArray<Switch>, test: Effect.Effect<boolean>) {
-  const steps: Array<Step> = []
-  const marks: Array<readonly [index: number, fiber: unknown, name: string | undefined, isFirstTurn: boolean]> = []
-  const { next } = Utils.SingleShotGen.prototype
-  yield* replace(Utils.SingleShotGen.prototype, "next", function traced(this: unknown, value) {
-    const result = next.call(this, value)
-    steps.push({ fiber: Fiber.getCurrent(), isDone: result.done === true })
-    Error.captureStackTrace(steps.at(-1)!, traced)
-    return result
-  })
-  yield* Effect.provideService(test, Search, {
-    switches,
-    onSwitch: (_, fiber, isFirstTurn = false) =>
-      marks.push([steps.length, fiber, fiber?.cache.stackFrame?.name, isFirstTurn])
-  })
-
-  return marks.map(([index, fiber, name, isFirstTurn]) => {
-    const isOwn = (step: Step) => step.fiber === fiber
-    const [past, future] = [steps.slice(0, index).toReversed(), steps.slice(index)]
-    const [ownPast, ownFuture] = [past.filter(isOwn), future.filter(isOwn)]
-    const meanwhile = future.slice(0, ownFuture[0] && future.indexOf(ownFuture[0]))
-    const unseen = steps.some(isOwn) ? "" : " (write its code with Effect.gen to see its lines)"
-    return {
-      isFirstTurn,
-      title: fiber
-        ? `A fiber yields${name ? ` in ${name}` : ""}${unseen}:`
-        : "A timer or message overtakes ready fibers:",
-      // A fiber without a generator is located by the last line of any fiber, which usually started it.
-      after: placesIn(ownPast.filter(({ isDone }) => isDone))[0] ?? placesIn(past)[0],
-      before: placesIn([...ownFuture.slice(0, 10), ...ownPast.slice(0, 1)])[0],
-      others: placesIn(meanwhile.filter(({ isDone }) => !isDone)).slice(0, 3)
-    }
-  })
-}, Effect.scoped)
-
-/** The distinct `file:line` of the first steps, outside glomers. Libraries count only if no other line does. */
-const placesIn = (steps: ReadonlyArray<Step>): ReadonlyArray<string> => {
-  const frame = /^ +at (?:.*? \()?(?:file:\/\/)?(.*:\d+):\d+\)?$/m
-  const all = new Set(steps.slice(0, 200).flatMap(({ stack = "" }) => frame.exec(stack)?.[1] ?? []))
-  const outside = [...all].filter((place) => !/workbench\W(world|run|exports)/.test(place))
-  const own = outside.filter((place) => !place.includes("node_modules"))
-  return own.length > 0 ? own : outside
-}
-
-const quote = (label: string, place = ""): ReadonlyArray<string> => {
-  const [, file = "", line] = /^(.*):(\d+)$/.exec(place) ?? []
-  const code = existsSync(file) ? readFileSync(file, "utf8").split("\n")[Number(line) - 1] : undefined
-  return code === undefined ? [] : [`  ${label.padEnd(9)} ${relative(".", place)}  ${code.trim()}`]
-}

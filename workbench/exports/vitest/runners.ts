@@ -1,12 +1,12 @@
 /** `it.runners`: a test of an application that uses Effect's cluster, in a simulated data centre. */
-import { Cause, Clock, Effect, Exit, type Layer, Option, type Scope } from "effect"
+import { Clock, Effect, Exit, type Layer, Option, type Scope } from "effect"
 import { isStrike, printAll } from "../../world/faults/Intervention.ts"
 import type * as Application from "../effect-cluster/Application.ts"
 import { nameOf, parse, print, smallest } from "../effect-cluster/smallest.ts"
 import { reliable } from "../../world/network/Network.ts"
 import * as FiberOrder from "../../world/time/FiberOrder.ts"
 import type { Future } from "../../world/time/Seeds.ts"
-import { explain } from "./cluster.ts"
+import { fail } from "./cluster.ts"
 import * as FailedTest from "./FailedTest.ts"
 import * as SeededTest from "./SeededTest.ts"
 import * as Switches from "./Switches.ts"
@@ -81,14 +81,18 @@ export const run = Effect.fnUntraced(function* <A, E, Size extends number, A2, E
     failsAlike(again, { fromNanos: 0, seed: other })
   ).pipe(Effect.provideService(FiberOrder.Search, { switches: [] }))
   const mode = options.fibers ?? FiberOrder.fromEnvironment() ?? "random"
-  const switches = Option.isSome(byLatencies) ? [] : yield* Switches.explain(mode, failsAlike(again))
-  const error = Cause.squash(Exit.isFailure(exit) ? exit.cause : first.exit.cause)
+  const test = {
+    mode,
+    failure: FailedTest.outcomeOf(exit),
+    again: Effect.map(repeat(again), (other) => FailedTest.outcomeOf(other.exit))
+  }
+  const switches = Option.isSome(byLatencies) ? [] : yield* Switches.explain(test)
+  const cause = Exit.isFailure(exit) ? exit.cause : first.exit.cause
   const faults = printAll(repeated.faults.filter(isStrike)) || "no faults"
   const inputs = repeated.inputs.length > 0 ? `; inputs ${repeated.inputs.join(" ")}` : ""
-  yield* explain(Cause.die(error), record, { seed: repeated.seed, size }, context, {
+  return yield* fail(cause, record, { seed: repeated.seed, size }, context, {
     found: [`Smallest case: ${faults}${inputs}`, ...switches, ...(point?.verdict === "stretch" ? point.text : [])],
     repeated: outcome === first ? seed : print(repeated),
     ...(point !== undefined && { pinpoint: point })
   })
-  return yield* Effect.die(error)
 })

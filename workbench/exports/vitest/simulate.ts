@@ -97,11 +97,12 @@ export const run = Effect.fnUntraced(function* (
     ...Finding.byWeight(TestReport.problemsOf(report)).flatMap(EvidenceText.lines),
     ...(report.remarks ?? []).map((remark) => `  note: ${remark}`)
   ]
-  const failsAgain = Effect.map(JudgedTest.run(nodes, settings), (other) => !other.result.valid)
-  const switches = yield* Switches.explain(
-    judged.options.fibers,
-    Effect.orElseSucceed(failsAgain, () => false)
-  )
+  const verdict = Effect.match(JudgedTest.run(nodes, settings), {
+    onSuccess: (other) => (other.result.valid ? undefined : "invalid"),
+    onFailure: () => "no verdict"
+  })
+  const { fibers: mode } = judged.options
+  const switches = mode === "random" ? yield* Switches.explain({ mode, failure: "invalid", again: verdict }) : []
   return yield* Effect.fail(
     failure([`${title} is not valid`, ...proofs, "", ...switches, `To run it again: ${again}`, `All of it: ${stored}`])
   )

@@ -168,6 +168,9 @@ it.live("a test fails if an intervention meets no message, and names only that i
         context
       )
     )
-    assert.match(controlled.message, /^lose seq-kv n0 cas_okay met no message: seq-kv sent n0 .*\d+ cas_ok[^\n]*\.$/)
+    assert.match(
+      controlled.message,
+      /^lose seq-kv n0 cas_okay met no message: seq-kv sent n0 .*\d+ cas_ok[^\n]*\.\n\nTo run it again: [^\n]*$/
+    )
   })
 )

@@ -151,12 +151,13 @@ describe("the order of fibers", () => {
   )
 
   it.effect.each(Object.entries(unpromised))(
-    "names a switch in a first turn, and a way out: %s",
+    "preempts a first turn unless the test rules that out, and does not advise doing so: %s",
     ([, [program, result]]) =>
       Effect.gen(function* () {
         const test = gives(program, result)
         const message = yield* search(test)
-        assert.match(message, /needs a switch in a fiber's first turn[^]*Scheduler\.PreventSchedulerYield, true/)
+        assert.match(message, /and fails with 1\.\nA fiber yields:\n +forked at .*Effect\.race/)
+        assert.notInclude(message, "PreventSchedulerYield")
         assert.strictEqual(
           yield* simulate(Effect.provideService(test, Scheduler.PreventSchedulerYield, true)),
           "passes"
@@ -176,11 +177,11 @@ describe("the order of fibers", () => {
         yield* Effect.all([createOnce, createOnce], { concurrency: 2 })
         assert.lengthOf(created, 1)
       })
-      assert.match(yield* simulate(program), /A fiber yields:\n +at .*Deferred\.make.*\n +meanwhile /)
+      assert.match(yield* simulate(program), /A fiber yields:\n +before .*Deferred\.make.*\n +meanwhile /)
     })
   )
 
-  it.effect("says how to get the lines of a fiber without a generator, and quotes no line of glomers", () =>
+  it.effect("names the line of a fiber without a generator, and quotes no line of glomers", () =>
     Effect.gen(function* () {
       const program = Effect.gen(function* () {
         const counter = yield* Ref.make(0)
@@ -189,8 +190,8 @@ describe("the order of fibers", () => {
         assert.strictEqual(yield* Ref.get(counter), 2)
       })
       const message = yield* simulate(program)
-      assert.match(message, /write its code with Effect\.gen.*\n +after .*Effect\.all/)
-      assert.notInclude(message, "workbench/engine")
+      assert.match(message, /A fiber yields:\n +in .*const increment.*\n +meanwhile .*const increment/)
+      assert.notInclude(message, "workbench/exports")
     })
   )
 

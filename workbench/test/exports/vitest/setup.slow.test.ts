@@ -9,10 +9,11 @@ import { correct, racy } from "../../support/exports/vitest/races.ts"
 /** A user's tests. Each appends its name to the file `runs` whenever Vitest runs its hooks. */
 const tests = `
 import { assert, beforeEach, it } from "@effect/vitest"
-import { Effect, Fiber, Ref, Schedule } from "effect"
+import { Deferred, Effect, Fiber, Ref, Schedule } from "effect"
 import { TestClock } from "effect/testing"
 import { appendFileSync } from "node:fs"
 import { withdraw, withdrawAtomically } from "${root}/examples/wallet.ts"
+import { simulated } from "${root}/workbench/exports/vitest/simulated.ts"
 import { promised } from "${import.meta.dirname}/../../support/exports/vitest/idioms.ts"
 import { correct, racy } from "${import.meta.dirname}/../../support/exports/vitest/races.ts"
 
@@ -54,6 +55,22 @@ it.effect("woken by the clock", () => Effect.gen(function* () {
   yield* TestClock.adjust("1 second")
   yield* Fiber.join(fiber)
 }))
+
+it.effect("always hangs", () => Effect.gen(function* () {
+  const bell = yield* Deferred.make()
+  yield* Deferred.await(bell)
+}), 300)
+for (const [name, value] of Object.entries({ object: { code: 7 }, array: [], frozen: Object.freeze(new Error("no")) })) {
+  it.effect("fails with: " + name, () => Effect.catchDefect(twice(withdraw), () => Effect.fail(value)))
+}
+
+simulated("ticks for ever", Effect.gen(function* () {
+  yield* Effect.forkChild(Effect.forever(Effect.sleep(1)))
+  yield* Effect.never
+}), { timeout: 300 })
+simulated("yields for ever", Effect.gen(function* () {
+  yield* Effect.forever(Effect.yieldNow)
+}), { timeout: 300 })
 
 let ids = 0
 it("no fiber", () => assert.strictEqual(++ids, 1))
@@ -125,7 +142,8 @@ layer(services, { excludeTestServices: true, timeout: "10 minutes" })("the setup
   it.effect.each(Object.keys(racy))("finds the race with its default seeds, and reports it once: %s", (name) =>
     Effect.map(resultOf(name), ({ errors }) => {
       assert.lengthOf(errors, 1)
-      assert.match(errors[0]!, /and fails with 1\.\nA fiber yields[^]*\{ repeats: 0 \}/)
+      assert.match(errors[0]!, /and fails with 1\.\nA fiber yields[^]*\nTo run it again: /)
+      assert.notInclude(errors[0]!, "repeats")
     })
   )
 
@@ -136,6 +154,25 @@ layer(services, { excludeTestServices: true, timeout: "10 minutes" })("the setup
         /timed out[^]*The test hangs[^]*after .*Ref\.get\(items\).*\n +before .*Ref\.set\(waiter/
       )
     )
+  )
+
+  it.effect.each([
+    ["mailbox wakes", /\nA fiber waits:\n +in .*Deferred\.await\(wake\)[^]*\nThe test waits:\n +in .*Effect\.all/],
+    ["always hangs", /\nThe test waits:\n +in .*Deferred\.await\(bell\)$/],
+    [
+      "ticks for ever",
+      /during seed 1\.\n[^]*\nThe test waits:\n +in .*Effect\.never\nTo run it again: GLOMERS_SEED=1 /
+    ],
+    ["yields for ever", /\nThe test waits:\n +in .*Effect\.yieldNow\)\nTo run it again: GLOMERS_SEED=1 /]
+  ] as const)("says where the fibers wait if Vitest's time runs out: %s", ([name, expected]) =>
+    Effect.map(resultOf(name), ({ errors }) => assert.match(errors.join(), expected))
+  )
+
+  it.effect.each(["object", "array", "frozen"])("explains a failure with any value: %s", (name) =>
+    Effect.map(resultOf(`fails with: ${name}`), ({ errors }) => {
+      assert.match(errors.join(), inWallet)
+      assert.notMatch(errors.join(), /^undefined/)
+    })
   )
 
   it.effect.each(["atomic", "timeout", "schedule", ...Object.keys({ ...correct, ...promised })])(

@@ -1,0 +1,257 @@
+/**
+ * Lets simulated time wait for the real timers, files and sockets of a test.
+ *
+ * A request, such as reading a file, always ends, so time stands still for it. A timer, socket or promise may be one
+ * that nothing waits for, so time passes it unless no event is left. If the test then fails, it runs again, and its
+ * time passes no faster than real time while such work is pending.
+ */
+import { Context, Effect, Exit, Fiber, Function, Scheduler } from "effect"
+import { AsyncLocalStorage, createHook } from "node:async_hooks"
+import { clearTimeout, setTimeout } from "node:timers"
+import { Outside } from "../../world/time/VirtualTime.ts"
+import * as Site from "./Site.ts"
+
+/** How long one run waits in real time. It equals Vitest's default timeout, which limits a test of `it.effect`. */
+export const Patience = Context.Reference<number>("glomers/vitest/RealWork/Patience", { defaultValue: () => 5000 })
+
+/** Runs a simulation. Returns its exit, lines about real work that did not end, and an effect that repeats the run. */
+export const run = Effect.fnUntraced(function* <A, E>(simulation: Effect.Effect<A, E>) {
+  const attempt = (work: RealWork) => watch(simulation, work)
+  const patienceMillis = yield* Patience
+  let work = new RealWork(patienceMillis, false)
+  let exit = yield* attempt(work)
+  if (Exit.isFailure(exit) && work.wasPassed) {
+    work = new RealWork(patienceMillis, true)
+    const paced = yield* attempt(work)
+    // If no real work has ended, only state from outside the test can make the second run differ.
+    exit = work.usefulMillis === undefined ? exit : paced
+  }
+  // A search repeats the run many times, so it does not wait again for work that never ends.
+  const { isPaced, usefulMillis } = work
+  const repeatMillis = usefulMillis === undefined ? 0 : Math.min(patienceMillis, 2 * usefulMillis + marginMillis)
+  return {
+    exit,
+    lines: work.lines(),
+    again: Effect.suspend(() => attempt(new RealWork(repeatMillis, isPaced)))
+  }
+})
+
+/** Runs a simulation once, without a second run. */
+export const once = <A, E>(simulation: Effect.Effect<A, E>): Effect.Effect<Exit.Exit<A, E>> =>
+  Effect.flatMap(Effect.service(Patience), (millis) => watch(simulation, new RealWork(millis, false)))
+
+const watch = <A, E>(simulation: Effect.Effect<A, E>, work: RealWork): Effect.Effect<Exit.Exit<A, E>> =>
+  Effect.acquireUseRelease(
+    Effect.sync(() => work.hook.enable()),
+    () => Effect.exit(Effect.provideService(simulation, Outside, work)),
+    () => Effect.sync(() => work.close())
+  )
+
+/** The time that a repeated run waits beyond twice the time of the first, since a machine may be busy. */
+const marginMillis = 250
+
+/** The members of Node's asynchronous resources that show whether they are pending. */
+interface Resource {
+  readonly _destroyed?: boolean
+  readonly hasRef?: () => boolean | undefined
+  readonly ondone?: unknown
+  readonly buffer?: unknown
+}
+
+interface Work {
+  readonly type: string
+  readonly resource: Resource
+  readonly site: Site.Site
+}
+
+/** Effect resumes a fiber in the context in which it was started, so this storage tells concurrent tests apart. */
+const owner = new AsyncLocalStorage<RealWork>()
+
+/** Fake timers replace the globals, but not this function. */
+export const realMillis = performance.now.bind(performance)
+
+/** The real work of one run. */
+class RealWork implements Outside {
+  readonly isPaced: boolean
+  /** Whether simulated time has passed while work was pending. */
+  wasPassed = false
+  /** How long the run had waited when real work last ended. */
+  usefulMillis: number | undefined
+
+  readonly #patienceMillis: number
+  readonly #works = new Map<number, Work>()
+  readonly #promises = new Set<number>()
+  #waitedMillis = 0
+  #instant = { nanos: 0, waitedMillis: 0 }
+  #abandoned: { readonly works: ReadonlyArray<Work>; readonly promises: ReadonlyArray<number> } | undefined
+  #wake: (() => void) | undefined
+  /** While requests are running, the fibers that they have resumed. */
+  #held: Map<Fiber.Fiber<unknown, unknown>, () => void> | undefined
+
+  constructor(patienceMillis: number, isPaced: boolean) {
+    this.#patienceMillis = patienceMillis
+    this.isPaced = isPaced
+  }
+
+  readonly hook = createHook({
+    init: (id, type, _trigger, resource: Resource) => {
+      if (type === "effect/Fiber" || owner.getStore() !== this) {
+        return
+      }
+      this.#holdBack(Fiber.getCurrent())
+      if (type === "PROMISE") {
+        this.#promises.add(id)
+      } else if (watchedType.test(type) || resource.hasRef !== undefined) {
+        this.#works.set(id, { type, resource, site: Site.here() })
+      }
+    },
+    promiseResolve: (id) => {
+      if (this.#promises.delete(id) && this.#wake !== undefined) {
+        this.#progress()
+      }
+    },
+    before: (id) => {
+      const work = this.#works.get(id)
+      if (work !== undefined) {
+        if (isRequest(work)) {
+          this.#held ??= new Map()
+        }
+        if (isRequest(work) || isTask(work)) {
+          this.#works.delete(id)
+        }
+        this.#progress()
+      }
+    }
+  })
+
+  enter<A>(start: () => A): A {
+    return owner.run(this, start)
+  }
+
+  wait(nowNanos: number, nextNanos: number): Effect.Effect<void> | undefined {
+    if (this.#works.size === 0 && this.#promises.size === 0 && this.#held === undefined) {
+      return undefined
+    }
+    const works = this.#pending()
+    const isPatient = this.#waitedMillis < this.#patienceMillis
+    if (isPatient && works.some(isRequest)) {
+      this.#held ??= new Map()
+      return this.#pause
+    }
+    if (isPatient && works.some(isTask)) {
+      return this.#pause
+    }
+    if (this.#held !== undefined) {
+      return Effect.sync(() => this.#release())
+    }
+    if (nextNanos === nowNanos || (works.length === 0 && this.#promises.size === 0)) {
+      return undefined
+    }
+    if (!this.isPaced && Number.isFinite(nextNanos)) {
+      this.wasPassed = true
+      return undefined
+    }
+    if (!isPatient) {
+      this.#abandoned ??= { works, promises: [...this.#promises] }
+      return undefined
+    }
+    if (this.#instant.nanos !== nowNanos) {
+      this.#instant = { nanos: nowNanos, waitedMillis: this.#waitedMillis }
+    }
+    return this.#waitedMillis - this.#instant.waitedMillis > (nextNanos - nowNanos) / 1e6 ? undefined : this.#pause
+  }
+
+  close(): void {
+    this.hook.disable()
+    this.#held = undefined
+  }
+
+  /** Names the work for which the run has waited in vain. A promise that was settled later was not real work. */
+  lines(): ReadonlyArray<string> {
+    const { promises = [], works = [] } = this.#abandoned ?? {}
+    if (works.length === 0 && !promises.some((id) => this.#promises.has(id))) {
+      return []
+    }
+    const kinds = works.length === 0 ? ["a promise"] : [...new Set(works.map(kindOf))]
+    return [
+      `The simulation stopped waiting for ${kinds.join(" and ")} after ${this.#patienceMillis / 1000} s of real time.`,
+      ...Site.distinct(works.map(({ site }) => site)).flatMap((place) => Site.quote("started", place)),
+      "If the program waits for a real timer or I/O, use Effect.sleep or a fake service instead, or wrap that effect in",
+      "TestClock.withLive, which stops simulated time until the effect ends."
+    ]
+  }
+
+  #pending(): ReadonlyArray<Work> {
+    for (const [id, work] of this.#works) {
+      if (work.resource._destroyed === true || (work.type.endsWith("REQUEST") && !isRequest(work))) {
+        this.#works.delete(id)
+      }
+    }
+    return [...this.#works.values()].filter(isPending)
+  }
+
+  #progress(): void {
+    this.usefulMillis = this.#waitedMillis
+    const wake = this.#wake
+    this.#wake = undefined
+    // A hook must not run a fiber, and this task is not the program's.
+    if (wake !== undefined) {
+      owner.exit(() => queueMicrotask(wake))
+    }
+  }
+
+  /** Waits for progress, or for a millisecond, because a timer that is cleared reports nothing. */
+  readonly #pause = Effect.gen({ self: this }, function* () {
+    const beganMillis = realMillis()
+    yield* Effect.callback<void>((resume) => {
+      const timer = setTimeout(() => resume(Effect.void), 1)
+      this.#wake = () => resume(Effect.sync(() => clearTimeout(timer)))
+    })
+    // The promises that follow from the progress settle meanwhile.
+    yield* Effect.yieldNow
+    this.#wake = undefined
+    this.#waitedMillis += realMillis() - beganMillis
+  })
+
+  /** Requests end in any order. So the fibers that they resume continue only when all have ended, the oldest first. */
+  #holdBack(fiber: (Fiber.Fiber<unknown, unknown> & { evaluate?: (effect: unknown) => void }) | undefined): void {
+    if (fiber === undefined || Object.hasOwn(fiber, "evaluate") || isLive(fiber)) {
+      return
+    }
+    const { evaluate = Function.constVoid } = fiber
+    fiber.evaluate = (effect) => {
+      // An interruption replaces the result that is held.
+      this.#held?.delete(fiber)
+      if (this.#held !== undefined && Fiber.getCurrent() === undefined) {
+        this.#held.set(fiber, () => fiber.evaluate!(effect))
+      } else {
+        evaluate.call(fiber, effect)
+      }
+    }
+  }
+
+  #release(): void {
+    const held = this.#held!
+    for (const fiber of [...held.keys()].toSorted((a, b) => a.id - b.id)) {
+      held.get(fiber)?.()
+    }
+    this.#held = undefined
+  }
+}
+
+/** The types of resources that matter, besides timers and handles, which have `hasRef`. */
+const watchedType = /^(FSREQ|FILEHANDLECLOSEREQ|GET(ADDR|NAME)INFO|ZLIB|TickObject|Microtask)|REQUEST$/
+
+/** A job of `node:crypto` runs on another thread only if it has a callback. */
+const isRequest = ({ resource, type }: Work): boolean => /^(FSREQ|FILE|GET)/.test(type) || resource.ondone !== undefined
+
+const isTask = ({ type }: Work): boolean => type === "TickObject" || type === "Microtask"
+
+/** A stream of `node:zlib` has a buffer while it works. */
+const isPending = ({ resource, type }: Work): boolean =>
+  type === "ZLIB" ? Boolean(resource.buffer) : resource.hasRef === undefined || resource.hasRef() === true
+
+const kindOf = ({ type }: Work): string => (type === "Timeout" || type === "Immediate" ? "a real timer" : "real I/O")
+
+const isLive = (fiber: Fiber.Fiber<unknown, unknown>): boolean =>
+  fiber.getRef(Scheduler.Scheduler) instanceof Scheduler.MixedScheduler
