@@ -36,4 +36,4 @@ export default {
   test: { isolate: false, maxWorkers: 1, testTimeout: 600_000, include: ["**/*.{test,oldest}.ts"] }
 }
 END
-node_modules/.bin/vitest run examples/wallet workbench/test/exports/vitest/{fibers,setup,runners.oldest} workbench/test/world/time/FiberRuntime
+node_modules/.bin/vitest run examples/wallet workbench/test/exports/vitest/{fibers,setup,runners.oldest,FailedTest,RealWork,TraceText} workbench/test/world/time/FiberRuntime

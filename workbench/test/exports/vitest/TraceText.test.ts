@@ -87,8 +87,7 @@ describe("a hang", () => {
         yield* Effect.all(steps)
       }),
       "The test waits:",
-      "  in: ",
-      "  called in: yield* Effect.all(steps)",
+      "  in: yield* Effect.all(steps)",
       "To run it again: "
     )
   )
