@@ -6,7 +6,7 @@
  * if it starts no such fiber, or once it has failed.
  */
 import { Effect } from "effect"
-import { clearInterval, setInterval } from "node:timers"
+import { clearInterval, clearTimeout, setInterval, setTimeout } from "node:timers"
 import { afterEach, beforeAll, beforeEach, type RunnerTask, type RunnerTestCase, TestRunner } from "vitest"
 import * as FiberOrder from "../world/time/FiberOrder.ts"
 import * as Seeds from "../world/time/Seeds.ts"
@@ -115,7 +115,8 @@ const maxQuietMillis = 1000
 
 /**
  * Runs the function of a test, without its hooks. A search cannot wait for Vitest's timeout in each run, so the test
- * counts as hanging once no fiber has run for `quietMillis`, or once that timeout has passed. Returns the name of its failure.
+ * counts as hanging once no fiber has run for `quietMillis`, or just before that timeout.
+ * Returns the name of its failure.
  */
 const runAgain = async (
   task: RunnerTestCase,
@@ -125,10 +126,12 @@ const runAgain = async (
   signal: AbortSignal
 ): Promise<string | undefined> => {
   const { promise: quiet, resolve } = Promise.withResolvers<string>()
-  const endMillis = realMillis() + (task.timeout || Infinity)
+  // Vitest's own timeout would make the hang look like another failure.
+  const deadline =
+    task.timeout > 0 ? setTimeout(resolve, Math.min(0.8 * task.timeout, 2 ** 30), FailedTest.hang) : undefined
   let operations = scheduler.operations
   const timer = setInterval(() => {
-    if (operations === scheduler.operations || realMillis() > endMillis) {
+    if (operations === scheduler.operations) {
       resolve(FailedTest.hang)
     }
     operations = scheduler.operations
@@ -148,6 +151,7 @@ const runAgain = async (
   const outcome = await Promise.race([ended, quiet])
   scheduler.order = undefined
   clearInterval(timer)
+  clearTimeout(deadline)
   errors.length = errorCount
   Object.assign(task.context, { signal: own })
   return outcome

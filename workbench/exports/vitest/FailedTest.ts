@@ -82,7 +82,7 @@ export const errorOf = (cause: Cause.Cause<unknown>): Error => {
 
 const attempt = <A>(compute: () => A): A | undefined => Result.getOrUndefined(Result.try(compute))
 
-/** Adds lines to the last error that Vitest has recorded for a test. Vitest has serialised it to a value of any shape. */
+/** Adds lines to the last error that Vitest has recorded for a test, which may be a value of any shape. */
 export const append = ({ result }: RunnerTestCase, lines: ReadonlyArray<string>): void => {
   const errors = (result!.errors ??= [])
   const last: unknown = errors.pop()

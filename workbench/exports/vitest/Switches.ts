@@ -11,7 +11,7 @@ export interface Test {
   readonly mode: Mode | undefined
   /** The name of the way in which the test has failed, see `FailedTest.outcomeOf`. */
   readonly failure: string | undefined
-  /** Repeats the test with its seed, and returns the name of its failure. Its fibers may live until the scope closes. */
+  /** Repeats the test with its seed, and returns the name of its failure. Closing the scope ends its fibers. */
   readonly again: Effect.Effect<string | undefined, never, Scope.Scope>
   /** Whether all new fibers belong to the test. Otherwise its fibers inherit the context of `again`. */
   readonly isAlone?: boolean

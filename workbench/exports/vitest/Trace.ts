@@ -88,7 +88,7 @@ interface Primitive {
   [evaluate](fiber: RuntimeFiber): unknown
 }
 
-/** Records until the scope closes. It follows new fibers whose context `isOwn` accepts, and the fibers that they start. */
+/** Records until the scope closes. It follows new fibers whose context `isOwn` accepts, and their descendants. */
 export const record = Effect.fnUntraced(function* (isOwn: (context: Context.Context<never>) => boolean) {
   const fibers = new Map<object, Traced>()
   const steps: Array<Step> = []
@@ -277,4 +277,4 @@ const recordBuilding = Effect.gen(function* () {
 })
 
 /** Each effect costs a stack trace, so a long run has only its `yield*` after this number of effects. */
-const maxBuilt = 50_000
+const maxBuilt = 10_000

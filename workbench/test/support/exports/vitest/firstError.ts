@@ -3,7 +3,7 @@ import { run } from "../../../../exports/vitest/simulated.ts"
 
 export const context = { task: { name: "fails", file: { filepath: `${process.cwd()}/test/some.test.ts` } } }
 
-/** The error of the first seed that fails `it.simulated`. Run it with `it.effect`, whose clock sets searches no limit. */
+/** The error of the first seed that fails. Run it with `it.effect`, whose clock sets searches no limit. */
 export const firstError = Effect.fnUntraced(function* (
   test: Effect.Effect<unknown, unknown, Scope.Scope>,
   seeds = 100
