@@ -94,6 +94,8 @@ describe.skipIf(!NatsServer.isInstalled)("three processes on NATS", () => {
       yield* run(glomers("call", "n0", "send", '{"key":"k","msg":1}'))
       const faults = ["--nemesis", "pause,crash,partition", "--nemesis-targets", "all"]
       const tester = yield* start([...test, "--time-limit", "60", ...faults])
+      // The test has begun once the record is gone, however long its program took to start.
+      yield* Effect.repeat(poll, { while: ({ stdout }) => stdout.includes("[[0,1]]") })
       yield* Effect.sleep("4 seconds")
       yield* tester.signal("SIGKILL")
       yield* poll.pipe(
