@@ -10,7 +10,17 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import * as Fields from "./Fields.ts"
 
-const releases = ["638ccb9", "c7578160", "2b49091a", "e12a08c5", "adcdf1da", "76f6f855", "5944d091", "382e81cf"]
+const releases = [
+  "638ccb9",
+  "c7578160",
+  "2b49091a",
+  "e12a08c5",
+  "adcdf1da",
+  "76f6f855",
+  "5944d091",
+  "382e81cf",
+  "b6e1159b"
+]
 
 const root = join(import.meta.dirname, "../../../../..")
 
