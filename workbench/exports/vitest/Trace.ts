@@ -20,6 +20,8 @@ export interface Traced {
   readonly fiber: RuntimeFiber
   /** Where its parent was at the fork. */
   readonly origin: Position | undefined
+  /** The call of an `Effect.fn` that it has inherited at the fork. Only its parent is in that call. */
+  readonly inherited: unknown
   readonly children: Array<Traced>
   /** The innermost line that it has begun and not ended. */
   open: Line | undefined
@@ -42,7 +44,7 @@ export interface Timer {
 /** A fiber at some moment. */
 export interface Position extends Readonly<Pick<Traced, "open" | "reached" | "isInterrupted">> {
   readonly of: Traced
-  /** The name of the innermost `Effect.fn`. */
+  /** The name of the innermost `Effect.fn` that the fiber itself has called. */
   readonly name: string | undefined
 }
 
@@ -189,7 +191,8 @@ export const record = Effect.fnUntraced(function* (isOwn: (context: Context.Cont
     setContext.call(this, context)
     const parent = current()
     if (this.id === undefined && (parent !== undefined || isOwn(context))) {
-      const traced: Traced = { ...unstarted, fiber: this, origin: parent && positionOf(parent), children: [] }
+      const origin = parent && positionOf(parent)
+      const traced: Traced = { ...unstarted, fiber: this, origin, inherited: this.cache.stackFrame, children: [] }
       fibers.set(this, traced)
       parent?.children.push(traced)
     }
@@ -233,8 +236,9 @@ const unstarted = {
 }
 
 export const positionOf = (of: Traced): Position => {
-  const { fiber, isInterrupted, open, reached } = of
-  return { of, open, reached, isInterrupted, name: fiber.cache.stackFrame?.name }
+  const { fiber, inherited, isInterrupted, open, reached } = of
+  const { stackFrame } = fiber.cache
+  return { of, open, reached, isInterrupted, name: stackFrame === inherited ? undefined : stackFrame?.name }
 }
 
 export const isAlive = ({ fiber }: Traced): boolean => fiber.pollUnsafe() === undefined

@@ -37,12 +37,13 @@ export const gap = (earliest: Mark, latest: Mark, isLate: boolean): ReadonlyArra
   const own = [around(Site.placeOf), around(Site.anyPlaceOf)].find((lines) => lines.length > 0) ?? [noLines]
   const between = stepsIn(earliest)
   const others = linesBegunIn(between)
-  const interruption = interruptionIn(earliest)
+  const interruption = interruptionOf(earliest)
+  const victim = at.isInterrupted ? "it before this gap" : "it in this gap"
   return [
     `A fiber yields${inName(at)}:`,
     ...own,
     ...others.flatMap((place) => Site.quote("meanwhile", place)),
-    ...(interruption === undefined ? [] : [titleOf(interruption, "it in this gap"), ...sourceOf(interruption)]),
+    ...(interruption === undefined ? [] : [titleOf(interruption, victim), ...sourceOf(interruption)]),
     ...(isLate && interruption === undefined && forkedAt !== undefined ? tooLate(forkedAt, others, between) : [])
   ]
 }
@@ -55,12 +56,14 @@ const noLines = "  No line is known. To see the lines of an effect, build it ins
 const stepsIn = ({ at, index, trace }: Mark): ReadonlyArray<Trace.Step> =>
   Arr.takeWhile(trace.steps.slice(index), ({ by, kind }) => by !== at?.of || kind !== "runs")
 
-const interruptionIn = (mark: Mark): Trace.Interruption | undefined => {
+/** The interruption that reaches the fiber of a switch before that fiber continues. */
+const interruptionOf = (mark: Mark): Trace.Interruption | undefined => {
   const end = mark.index + stepsIn(mark).length
-  return mark.trace.interruptions.find(
-    ({ index, victims }) => index >= mark.index && index <= end && victims[0]!.of === mark.at?.of
-  )
+  return mark.trace.interruptions.find(({ index, victims }) => index <= end && victims[0]!.of === mark.at?.of)
 }
+
+const interruptionIn = (mark: Mark): Trace.Interruption | undefined =>
+  mark.at?.isInterrupted ? undefined : interruptionOf(mark)
 
 /** The last line that the fiber has begun or ended before the switch. */
 const lineBefore = ({ at, index, trace }: Omit<Mark, "isFirstTurn">, placeOf: PlaceOf) => {

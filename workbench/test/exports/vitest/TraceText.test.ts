@@ -60,6 +60,23 @@ describe("a hang", () => {
     )
   )
 
+  it.effect("does not say that a fiber is in the function that has only forked it", () =>
+    Effect.gen(function* () {
+      const idle = Effect.gen(function* () {
+        yield* Effect.never
+      })
+      const start = Effect.fn("start")(function* () {
+        return yield* Effect.forkChild(idle)
+      })
+      yield* prints(
+        Effect.flatMap(start(), Fiber.join),
+        "A fiber waits:",
+        "  in: yield* Effect.never",
+        "  forked at: return yield* Effect.forkChild(idle)"
+      )
+    })
+  )
+
   it.effect("names a fiber that has failed", () =>
     prints(
       Effect.gen(function* () {
@@ -187,6 +204,25 @@ describe("a switch", () => {
       racy["permit is returned"],
       "An interruption reaches it in this gap:",
       "  from: yield* Fiber.interrupt(fiber)"
+    )
+  )
+
+  it.effect("in a fiber that is being interrupted names the line that interrupts it", () =>
+    prints(
+      Effect.gen(function* () {
+        const job = yield* Effect.forkChild(Effect.ensuring(Effect.never, Effect.void), { startImmediately: true })
+        const slot = yield* Ref.make("old")
+        const clear = Effect.gen(function* () {
+          yield* Fiber.interrupt(job)
+          yield* Ref.set(slot, "empty")
+        })
+        yield* Effect.forkChild(clear, { startImmediately: true })
+        yield* Ref.set(slot, "new")
+        yield* Effect.sleep(1)
+        assert.strictEqual(yield* Ref.get(slot), "new")
+      }),
+      "An interruption reaches it before this gap:",
+      "  from: yield* Fiber.interrupt(job)"
     )
   )
 
