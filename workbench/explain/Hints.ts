@@ -3,6 +3,7 @@ import * as Cause from "../checkers/findings/Cause.ts"
 import type { Condition, Questions } from "../checkers/findings/Description.ts"
 import * as Finding from "../checkers/findings/Finding.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
+import { isClient } from "../record/isClient.ts"
 import type { Traced } from "../record/Trace.ts"
 import * as Candidates from "./Candidates.ts"
 import type { Fact } from "./Facts.ts"
@@ -43,6 +44,8 @@ export const find = (
     surplus: excess > 0,
     rounded: Math.abs(Number(JSON.stringify(finding?.value))) > Number.MAX_SAFE_INTEGER,
     rewound: proof.wrong.some((reply) => isRewound(run, reply)),
+    lowered:
+      (finding?.kind === "lost-commit" || finding?.kind === "nonmonotonic-commit") && wasLowered(run, proof, finding),
     ordered: !all.some(({ name }) => name === "duplicate" || name === "inconsistent-offsets"),
     misplaced: finding?.kind === "garbage-record" && wasSent(run, finding.value)
   }
@@ -80,6 +83,21 @@ const wasCutOff = ({ trace }: Run, request: Traced): boolean =>
 const isRewound = ({ trace }: Run, reply: Traced): boolean => {
   const [offsets, logs] = [trace.requestOf(reply)?.message.body["offsets"], reply.message.body["msgs"]].map(Object)
   return Object.keys(offsets).some((key) => logs[key]?.[0]?.[0] < offsets[key])
+}
+
+/** Whether a client's commit of the offset that is listed can have taken effect after a commit of the greater one. */
+const wasLowered = (
+  { trace }: Run,
+  { isInTime }: Proof,
+  { committed, key, listed }: { key: string; committed: string; listed?: string | undefined }
+): boolean => {
+  const commitsOf = (offset: string | undefined) =>
+    trace.messages.filter(
+      ({ message: { body, src } }) =>
+        isClient(src) && body.type === "commit_offsets" && String(Object(body["offsets"])[key]) === offset
+    )
+  const since = commitsOf(committed)[0]?.position ?? Infinity
+  return commitsOf(listed).some((each) => isInTime(each) && since < (trace.replyTo(each)?.position ?? Infinity))
 }
 
 const wasSent = ({ calls, workload }: Run, value: unknown): boolean =>

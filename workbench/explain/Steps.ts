@@ -13,7 +13,7 @@ import type { Proof } from "./Proof.ts"
 import * as Reactions from "./Reactions.ts"
 import { changesIn, ownEvents, type Row } from "./Rows.ts"
 import * as Stores from "./Stores.ts"
-import { bodyText, changeOf, textOf } from "./Values.ts"
+import { bodyText, changeOf, fieldsOf, textOf } from "./Values.ts"
 
 /** Makes a step of each row. `remark` says what is wrong with the last wrong reply. */
 export const make = (
@@ -21,14 +21,16 @@ export const make = (
   proof: Proof,
   rows: ReadonlyArray<Row>,
   remark: string | undefined
-): ReadonlyArray<Step> =>
-  rows.map((row): Step => {
+): ReadonlyArray<Step> => {
+  const confusable = confusableIn(rows)
+  return rows.map((row): Step => {
     const { fault, node, time, traced } = row.event
     const events = ownEvents(row)
-    // Whether to print a reply's field names. A name may be the mistake, unless the checker has named the mistake.
-    const isOdd = (reply: Traced) =>
-      isClient(reply.message.dest) &&
-      ((proof.wrong.includes(reply) && remark === undefined) || proof.unusable.includes(run.trace.requestOf(reply)!))
+    // Whether to print a message's field names. A name may be the mistake, unless the checker has named the mistake.
+    const isOdd = (each: Traced) =>
+      confusable.has(each) ||
+      (isClient(each.message.dest) &&
+        ((proof.wrong.includes(each) && remark === undefined) || proof.unusable.includes(run.trace.requestOf(each)!)))
     const message = traced && sentOf(run, proof, traced, isOdd(traced))
     const answer = row.answer && sentOf(run, proof, row.answer.traced!, isOdd(row.answer.traced!), message!.type)
     const from = answer && answer.src !== message?.dest ? ` (from ${answer.src})` : ""
@@ -77,6 +79,18 @@ export const make = (
       isWrong: events.some((event) => proof.wrong.includes(event.traced!))
     }
   })
+}
+
+/** The messages whose only field has another name in a message that would otherwise read the same. */
+const confusableIn = (rows: ReadonlyArray<Row>): ReadonlySet<Traced> => {
+  const singles = rows.flatMap(ownEvents).flatMap(({ traced }) => {
+    const [field, ...others] = traced ? fieldsOf(traced.message.body) : []
+    return traced && field && others.length === 0 ? { traced, name: field[0], value: textOf(field[1]) } : []
+  })
+  const alike = Map.groupBy(singles, ({ traced, value }) => `${traced.message.body.type} ${value}`)
+  const differing = [...alike.values()].filter((some) => some.some(({ name }) => name !== some[0]!.name))
+  return new Set(differing.flat().map(({ traced }) => traced))
+}
 
 const maxChanges = 6
 const maxLogged = 3

@@ -53,6 +53,7 @@ export type Condition =
   | "surplus" // A total is too high.
   | "rounded" // A number is too large for a double.
   | "rewound" // The reply to a poll begins before the offset that was asked for.
+  | "lowered" // A client committed the offset that is listed, after a greater one or at the same time.
   | "ordered" // Each record has one offset, and each offset one record.
   | "misplaced" // The record was sent to another log.
 

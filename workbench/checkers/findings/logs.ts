@@ -74,14 +74,18 @@ const backWithin = (f: string) => ({
 
 const ofCommits = ["commit_offsets", "list_committed_offsets"]
 
+const keepGreatest =
+  "Keep the greatest offset of each log in one place that every read asks, such as one node or lin-kv."
+
 const lostCommit = {
   headline: "A commit is forgotten.",
   remark: ({ committed }: Commit) => `Offset ${committed} was committed.`,
   questions: {
-    always: [
+    lowered: [
       "Does the node that is asked later know the offset that a client committed, even if a lower one was committed since?",
-      "Keep the greatest offset of each log in one place that every read asks, such as one node or lin-kv."
-    ]
+      keepGreatest
+    ],
+    always: ["Does the node that is asked later know the offset that a client committed?", keepGreatest]
   },
   calls: ofCommits
 }

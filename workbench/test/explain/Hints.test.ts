@@ -65,7 +65,7 @@ const cases: ReadonlyArray<
   ["answers-from-copy", "lin-kv", { ...cuts, rate: 100, seed: "0" }, "nonlinearizable", "unaware", []]
 ]
 
-const scripted = ["misplaced", "unaware"]
+const scripted = ["misplaced", "unaware", "lowered"]
 
 describe("the hint for a run that was not shrunk", () => {
   it.effect.each(
@@ -107,6 +107,22 @@ describe("the hint for a run that was not shrunk", () => {
     const read = call(0, { type: "read", key: 0 }, [0, null], { value: 2 }, [0, 2])
     const facts = { key: 0, f: "read", value: 2, isRefused: false, held: [[1]], before: 1, isShort: false }
     assert.isUndefined(conditionOf(explain({ kind: "nonlinearizable", entry: read.index, ...facts }, [write, read])))
+  })
+
+  it.each([
+    { commits: [5], listed: undefined, given: "always" },
+    { commits: [2, 5], listed: 2, given: "always" },
+    { commits: [5, 2], listed: undefined, given: "always" },
+    { commits: [5, 2], listed: 2, given: "lowered" }
+  ])("is $given if a node lists $listed after the commits $commits", ({ commits, given, listed }) => {
+    const { call, explain } = script("kafka")
+    const calls = commits.map((offset) => call(0, { type: "commit_offsets", offsets: { a: offset } }, null, {}))
+    const list = call(0, { type: "list_committed_offsets", keys: ["a"] }, null, { offsets: { a: listed } })
+    const commit = calls[commits.indexOf(5)]!
+    const facts = { key: "a", committed: "5", listed: listed?.toString(), since: commit.index, entry: list.index }
+    const evidence = explain({ kind: "lost-commit", node: "n0", acknowledger: "n0", ...facts }, [commit, list])
+    assert.strictEqual(conditionOf(evidence), given)
+    assert.strictEqual(offered(evidence)[given]![0]!.includes("a lower one"), given === "lowered")
   })
 
   it("has, for each condition, a case in which it is absent", () => {

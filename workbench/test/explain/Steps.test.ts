@@ -176,6 +176,24 @@ describe("a message that is too long for its step", () => {
   })
 })
 
+describe("the name of a message's only field", () => {
+  it.each([
+    ["is left out if a node forwards it unchanged", "message", ["broadcast 7", "broadcast 7"]],
+    ["is shown if two messages differ in nothing else", "value", ["broadcast message=7", "broadcast value=7"]]
+  ])("%s", (_, name, expected) => {
+    const { ask, call, explain } = script("broadcast")
+    const forward = () => ask("n0", "n1", { type: "broadcast", [name]: 7 }, { type: "broadcast_ok" })
+    const write = call(0, { type: "broadcast", message: 7 }, 7, {}, 7, {}, forward)
+    const read = call(1, { type: "read" }, null, { messages: [] }, [], { final: true })
+    const finding = { kind: "lost", node: "n1", value: 7, since: write.index, entry: read.index }
+    const { steps } = explain(finding, [write, read]).explanation!
+    assert.deepStrictEqual(
+      steps.flatMap(({ message }) => (message?.type === "broadcast" ? message.text : [])),
+      expected
+    )
+  })
+})
+
 describe("the variables in the steps", () => {
   const few = { isWatched: true, rate: 10, nodeCount: 1 }
 
