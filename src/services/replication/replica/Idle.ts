@@ -15,7 +15,7 @@ import * as Reports from "./Reports.ts"
 import * as Settling from "./Settling.ts"
 
 export interface Replica extends Reports.Replica {
-  /** Whether the collector had to reply at the last comparison, which found no fault, and no new item has come since. */
+  /** Whether the last comparison asked the collector and found no fault, and no new item has arrived since. */
   readonly idle: { hasAskedCollector: boolean }
 }
 

@@ -13,7 +13,7 @@ export interface Application<A> {
   originOf(log: LogName): Origin
   /** Encodes an item as JSON. Throws if the item does not match its schema, or if a peer could not read it. */
   encode(item: A): Schema.Json
-  /** Hands the items, snapshot, or retired or settled logs of an action to the application. Returns the warnings to log. */
+  /** Hands an action's items, snapshot, or retired or settled logs to the application. Returns the warnings to log. */
   apply(action: Action): ReadonlyArray<Action>
   /** Whether the application's state can change when the view settles, that is, when all nodes agree on the logs. */
   readonly observesSettling: boolean
