@@ -37,7 +37,7 @@ export const sendOnce: Schedule.Schedule<unknown> = from(() => Effect.map(RpcTim
 
 /** Resends the request after each delay of {@link Resend}, and gives up after {@link RpcTimeout}. */
 export const resendUntilTimeout: Schedule.Schedule<unknown> = from(() =>
-  Effect.zipWith(Resend, RpcTimeout, Time.endingAfter)
+  Effect.zipWith(Effect.map(Resend, stepsOfCall), RpcTimeout, Time.endingAfter)
 )
 
 /** Resends the request after each delay of {@link Resend}, and never gives up, however slow the network is. */
@@ -133,14 +133,32 @@ export const whileUnavailable: <Output>(schedule: Schedule.Schedule<Output>) => 
 export const unlessInvalid = (schedule: Retry): Retry =>
   Schedule.while(schedule, ({ input }) => input._tag !== "NotSupported" && input._tag !== "MalformedRequest")
 
-/** The steps of a call with this schedule. There is at least one, and a step without a delay lasts `RpcTimeout`. */
+/**
+ * The steps of a call with this schedule. There is at least one, and a step without a delay lasts {@link RpcTimeout},
+ * or {@link WaitTimeout} if that is infinite.
+ */
 export const stepsOfCall = (schedule: Schedule.Schedule<unknown>): Schedule.Schedule<unknown> =>
   Schedule.fromStepWithMetadata(
-    Effect.zipWith(Schedule.toStep(schedule), RpcTimeout, (step, timeout) => ({ attempt, input, now }) => {
-      const next = Effect.map(step(now, input), ([, delay]) => (Duration.isPositive(delay) ? delay : timeout))
-      return Effect.map(attempt === 1 ? Effect.orElseSucceed(next, () => timeout) : next, (delay) => [delay, delay])
+    Effect.zipWith(Schedule.toStep(schedule), defaultStep, (step, standard) => {
+      // Each run of the schedule has its own state, as in Effect's schedules.
+      let last = standard
+      return ({ attempt, elapsedSincePrevious, input, now }) => {
+        // After a pause of the node, `Schedule.fixed` gives no delay to catch up. A longer step would keep it behind.
+        const ifZero = elapsedSincePrevious > 2 * Duration.toMillis(last) ? last : standard
+        const next = Effect.map(step(now, input), ([, delay]) => (Duration.isPositive(delay) ? delay : ifZero))
+        return Effect.map(attempt === 1 ? Effect.orElseSucceed(next, () => standard) : next, (delay) => [
+          delay,
+          (last = delay)
+        ])
+      }
     })
   )
+
+const defaultStep: Effect.Effect<Duration.Duration> = Effect.filterOrElse(
+  RpcTimeout,
+  Duration.isFinite,
+  () => WaitTimeout
+)
 
 /** A schedule that reads the node's settings whenever it starts. */
 function from<Input>(

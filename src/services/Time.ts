@@ -34,10 +34,7 @@ export const retry = <A, E, R>(
   schedule: Schedule.Schedule<unknown, E>
 ): Effect.Effect<A, E, R> => Effect.retry(effect, monotonic(schedule))
 
-/**
- * The steps of a call's schedule that begin before a timeout. The last step lasts exactly until the timeout, and so
- * does a step without a delay.
- */
+/** The steps of a schedule that begin before a timeout. The last step lasts exactly until the timeout. */
 export const endingAfter = (
   schedule: Schedule.Schedule<unknown>,
   timeout: Duration.Duration
@@ -53,7 +50,7 @@ export const endingAfter = (
           return yield* Cause.done()
         }
         const [, delay] = yield* Effect.orElseSucceed(step(now, input), () => [undefined, timeout] as const)
-        isLast = Duration.isZero(delay) || Duration.toMillis(delay) >= left
+        isLast = Duration.toMillis(delay) >= left
         return [undefined, isLast ? Duration.millis(left) : delay] as [unknown, Duration.Duration]
       })
     })

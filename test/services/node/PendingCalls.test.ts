@@ -6,7 +6,7 @@ import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { makePendingCalls } from "../../../src/services/node/PendingCalls.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import { jumpingClock } from "../../support/services/jumpingClock.ts"
-import { settle, withTime } from "../../support/services/settle.ts"
+import { pass, settle, withTime } from "../../support/services/settle.ts"
 
 const Call = Schema.Struct({
   startsMillis: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 100 })),
@@ -86,6 +86,36 @@ describe("a call", () => {
       assert.strictEqual((yield* withTime(Effect.flip(call)))._tag, "Timeout")
       assert.deepStrictEqual(sent, [0, 1_500, 3_000])
       assert.strictEqual(clock.currentTimeMillisUnsafe(), 4_000)
+    })
+  )
+
+  it.effect.each([
+    { name: "a schedule of its own", schedule: Schedule.fixed("500 millis") },
+    { name: "Policy.Resend", schedule: Policy.resendUntilTimeout }
+  ])("goes on at a fixed interval after its node was paused, under $name", ({ schedule }) =>
+    Effect.gen(function* () {
+      const clock = yield* Clock.Clock
+      const sent: Array<number> = []
+      const sleep = (delay: Duration.Duration) => clock.sleep(sent.length === 2 ? Duration.millis(1_500) : delay)
+      yield* makePendingCalls()
+        .call("echo", "n1", () => Effect.sync(() => void sent.push(clock.currentTimeMillisUnsafe())), { schedule })
+        .pipe(
+          Effect.provideService(Policy.Resend, Schedule.fixed("500 millis")),
+          Effect.provideService(Clock.Clock, Object.assign(Object.create(clock), { sleep })),
+          Effect.forkChild
+        )
+      yield* pass("3200 millis")
+      assert.deepStrictEqual(sent, [0, 500, 2_000, 2_500, 3_000])
+    })
+  )
+
+  it.effect("is resent under a schedule without delays, even if the default timeout is infinite", () =>
+    Effect.gen(function* () {
+      const sent: Array<number> = []
+      const send = () => Effect.map(Clock.currentTimeMillis, (now) => void sent.push(now))
+      const call = makePendingCalls().call("echo", "n1", send, { schedule: Schedule.recurs(2) })
+      yield* withTime(Effect.flip(Effect.provideService(call, Policy.RpcTimeout, Duration.infinity)))
+      assert.deepStrictEqual(sent, [0, 4_000])
     })
   )
 
