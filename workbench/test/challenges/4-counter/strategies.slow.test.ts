@@ -43,10 +43,16 @@ describe("the counter's strategies", () => {
     for (const [name, { layer }] of Object.entries(challenge4.strategies)) {
       it.effect(`${name}: refuse the read or the addition instead of rounding`, () =>
         Effect.gen(function* () {
+          // `broadcast-cas` sends an addition on at once, so only a cut lets its other node accept the second one.
+          const cut = [
+            { what: "cut", nodes: ["n0", "n1"], seconds: 0 },
+            { what: "heal", nodes: [], seconds: 0.5 }
+          ]
+          const interventions = name === "broadcast-cas" ? cut : []
           const { history } = yield* run(
             layer,
             "g-counter",
-            { ...options, nodeCount: 2, concurrency: 2, timeLimit: "2 seconds", latency: "100 millis" },
+            { ...options, interventions, nodeCount: 2, concurrency: 2, timeLimit: "2 seconds", latency: "100 millis" },
             { workload: large }
           )
           const all = calls(history)

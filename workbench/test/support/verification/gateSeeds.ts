@@ -19,7 +19,7 @@ type Seeds = { readonly [subject: string]: ReadonlyArray<string> }
 const found: Seeds = {
   "3d tree": ["10"],
   "3e hub-jittered": ["405"],
-  "4 broadcast-cas": ["5", "22"],
+  "4 broadcast-cas": ["5", "15", "22"],
   "5b leader": ["10"],
   "5b sharded": ["55", "80", "20135"],
   "5c replicated": ["9"],
