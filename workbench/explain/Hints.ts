@@ -20,7 +20,7 @@ export const find = (
   facts: ReadonlyArray<Fact>
 ): ReadonlyArray<string> => {
   const { cause, finding } = anomaly
-  const { questions = {} } = Finding.description(anomaly)
+  const { calls = [], questions = {} } = Finding.description(anomaly)
   const has = (kind: Fact["kind"]) => facts.some((fact) => fact.kind === kind)
   const excess = Suspects.excess(run, anomaly)
   const hasDisk = Object.values(run.disks ?? {}).some((crashes) => crashes.length > 0)
@@ -45,7 +45,8 @@ export const find = (
     rounded: Math.abs(Number(JSON.stringify(finding?.value))) > Number.MAX_SAFE_INTEGER,
     rewound: proof.wrong.some((reply) => isRewound(run, reply)),
     lowered:
-      (finding?.kind === "lost-commit" || finding?.kind === "nonmonotonic-commit") && wasLowered(run, proof, finding),
+      (finding?.kind === "lost-commit" || finding?.kind === "nonmonotonic-commit") &&
+      wasLowered(run, proof, calls, finding),
     ordered: !all.some(({ name }) => name === "duplicate" || name === "inconsistent-offsets"),
     misplaced: finding?.kind === "garbage-record" && wasSent(run, finding.value)
   }
@@ -89,12 +90,13 @@ const isRewound = ({ trace }: Run, reply: Traced): boolean => {
 const wasLowered = (
   { trace }: Run,
   { isInTime }: Proof,
+  ofCommits: ReadonlyArray<string>,
   { committed, key, listed }: { key: string; committed: string; listed?: string | undefined }
 ): boolean => {
   const commitsOf = (offset: string | undefined) =>
     trace.messages.filter(
       ({ message: { body, src } }) =>
-        isClient(src) && body.type === "commit_offsets" && String(Object(body["offsets"])[key]) === offset
+        isClient(src) && ofCommits.includes(body.type) && String(Object(body["offsets"])[key]) === offset
     )
   const since = commitsOf(committed)[0]?.position ?? Infinity
   return commitsOf(listed).some((each) => isInTime(each) && since < (trace.replyTo(each)?.position ?? Infinity))
