@@ -96,7 +96,9 @@ describe("a call", () => {
     Effect.gen(function* () {
       const clock = yield* Clock.Clock
       const sent: Array<number> = []
-      const sleep = (delay: Duration.Duration) => clock.sleep(sent.length === 2 ? Duration.millis(1_500) : delay)
+      // The timer of the second step fires a second late.
+      const sleep = (delay: Duration.Duration) =>
+        clock.sleep(clock.currentTimeMillisUnsafe() === 500 ? Duration.millis(1_500) : delay)
       yield* makePendingCalls()
         .call("echo", "n1", () => Effect.sync(() => void sent.push(clock.currentTimeMillisUnsafe())), { schedule })
         .pipe(
