@@ -16,8 +16,8 @@ const gate = (CI: string) => {
     writeFileSync(join(folder, name), `#!/bin/sh\necho "${name} $*" >>'${folder}/calls'\nexit 1\n`, { mode: 0o755 })
   }
   const env = { CI, HOME: folder, PATH: folder }
-  const { stderr } = spawnSync(join(root, ".ci/run"), ["--all"], { env, encoding: "utf8" })
-  return { stderr, calls: readFileSync(join(folder, "calls"), "utf8") }
+  const { stderr, stdout } = spawnSync(join(root, ".ci/run"), ["--all"], { env, encoding: "utf8" })
+  return { stderr, stdout, calls: readFileSync(join(folder, "calls"), "utf8") }
 }
 
 describe("the gate", () => {
@@ -26,6 +26,10 @@ describe("the gate", () => {
     assert.include(stderr, "The gate needs Ruby. To install it: sudo apt-get install ruby\n")
     assert.notMatch(calls, /^(apt-get|rustup|sudo) /m)
     assert.match(calls, /^npm ci /m)
+  })
+
+  it("ends its output with its failures", () => {
+    assert.match(gate("").stdout, /the whole gate\nFailed\. To repeat it: npm ci\n$/)
   })
 
   it("installs the missing system packages in CI, and ends if they are still missing", () => {

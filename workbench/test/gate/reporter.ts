@@ -1,34 +1,45 @@
 /**
- * Vitest's reporter for the gate. It names every skipped test, prints the command that repeats each failed test, and
- * appends the time of each project to the file that `GATE_TIMES` names. With `CI=true`, a skipped test fails the run.
+ * Vitest's reporter for the gate. It names every skipped test, and prints each failure with the command that repeats it.
+ * It appends the failures to the file that `GATE_FAILURES` names, and the time of each project to the file that
+ * `GATE_TIMES` names. With `CI=true`, a skipped test fails the run.
  */
 import { appendFileSync } from "node:fs"
-import type { Reporter, TestCase, TestModule } from "vitest/node"
+import type { Reporter, SerializedError, TestCase, TestModule } from "vitest/node"
 
 export default class GateReporter implements Reporter {
-  onTestRunEnd(modules: ReadonlyArray<TestModule>): void {
+  onTestRunEnd(modules: ReadonlyArray<TestModule>, unhandled: ReadonlyArray<SerializedError>): void {
     // Vitest also skips the tests of a file whose setup has failed.
     const skipped = modules
       .filter((module) => module.ok())
       .flatMap((module) => Array.from(module.children.allTests("skipped")))
-    const unexpected = skipped.filter((test) => reasonToSkip(test) === undefined)
     for (const test of skipped) {
-      console.log(
-        `Skipped, ${reasonToSkip(test) ?? "unexpectedly"}: ${test.module.relativeModuleId} > ${test.fullName}`
-      )
+      console.log(`Skipped, ${reasonToSkip(test) ?? "unexpectedly"}: ${nameOf(test)}`)
     }
-    if (unexpected.length > 0 && process.env["CI"] === "true") {
-      console.log("With CI=true, a test must not be skipped. Add the tool that it needs to .ci/install, and run that.")
+    const forbidden = process.env["CI"] === "true" ? skipped.filter((test) => reasonToSkip(test) === undefined) : []
+    if (forbidden.length > 0) {
       process.exitCode = 1
     }
-    for (const command of modules.filter((module) => !module.ok()).flatMap(commandsToRepeat)) {
-      console.log(`To repeat a failure: ${command}`)
-    }
-    if (process.env["GATE_TIMES"] !== undefined) {
-      appendFileSync(process.env["GATE_TIMES"], timesOf(modules))
-    }
+    const failures = [
+      ...forbidden.map(
+        (test) => `With CI=true, this test must not be skipped. Add its tool to .ci/install: ${nameOf(test)}\n`
+      ),
+      ...unhandled.map((error) => `An error outside of all tests: ${summaryOf([error])}\n`),
+      ...modules.filter((module) => !module.ok()).flatMap(failuresOf)
+    ].join("")
+    process.stdout.write(failures)
+    appendTo("GATE_FAILURES", failures)
+    appendTo("GATE_TIMES", timesOf(modules))
   }
 }
+
+const appendTo = (variable: string, text: string): void => {
+  const file = process.env[variable]
+  if (file !== undefined) {
+    appendFileSync(file, text)
+  }
+}
+
+const nameOf = (test: TestCase): string => `${test.module.relativeModuleId} > ${test.fullName}`
 
 const reasonToSkip = ({ name }: TestCase): string | undefined =>
   name === "can be skipped"
@@ -37,13 +48,33 @@ const reasonToSkip = ({ name }: TestCase): string | undefined =>
       ? "since no package has Maelstrom"
       : undefined
 
-/** A command for each failed test, or for the whole file if it failed outside of its tests. */
-const commandsToRepeat = (module: TestModule): ReadonlyArray<string> => {
+/** The command and the error of each failed test, or of the whole file if it failed outside of its tests. */
+const failuresOf = (module: TestModule): ReadonlyArray<string> => {
   const variables = ["SHARE", "SINCE"].flatMap((name) => (process.env[name] ? `${name}=${process.env[name]} ` : []))
   const file = `${variables.join("")}npx vitest run --project ${module.project.name} ${module.relativeModuleId}`
-  const tests = Array.from(module.children.allTests("failed"), ({ name }) => `${file} -t ${quoted(patternOf(name))}`)
-  return tests.length > 0 ? tests : [file]
+  const tests = Array.from(module.children.allTests("failed"), (test) =>
+    failure(`${file} -t ${quoted(patternOf(test.name))}`, test.result().errors ?? [])
+  )
+  return tests.length > 0
+    ? tests
+    : [
+        failure(
+          file,
+          [module, ...module.children.allSuites()].flatMap((part) => part.errors())
+        )
+      ]
 }
+
+const failure = (command: string, errors: ReadonlyArray<SerializedError>): string =>
+  `To repeat a failure: ${command}\n  ${summaryOf(errors)}\n`
+
+/** The beginning of the messages, on one line. A failure that does not repeat leaves no other trace. */
+const summaryOf = (errors: ReadonlyArray<SerializedError>): string =>
+  errors
+    .map(({ message }) => message)
+    .join(" ")
+    .replaceAll(/\s+/g, " ")
+    .slice(0, 400)
 
 const patternOf = (name: string): string => `${name.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&")}$`
 
