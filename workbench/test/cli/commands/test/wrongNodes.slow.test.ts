@@ -1,6 +1,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Stream, SubscriptionRef } from "effect"
+import * as ThreadPool from "../../../../cli/threads/ThreadPool.ts"
 import type { Explanation } from "../../../../explain/Explanation.ts"
 import { notStarted, type Progress } from "../../../../run/TestProgram.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
@@ -23,6 +24,23 @@ const test = Effect.fnUntraced(function* (
     ))
   }
 })
+
+/** Interrupts a run when its progress has reported a flood three times, however long this machine needs for that. */
+const untilFlooded = Effect.updateService(
+  ThreadPool.Factory,
+  (make) => (size) =>
+    Effect.map(make(size), (pool) => ({
+      ...pool,
+      run: (plan, output, progress) =>
+        SubscriptionRef.changes(progress!).pipe(
+          Stream.filter(({ flood }) => flood !== undefined),
+          Stream.take(3),
+          Stream.runDrain,
+          Effect.andThen(Effect.interrupt),
+          Effect.raceFirst(pool.run(plan, output, progress))
+        )
+    }))
+)
 
 layer(NodeServices.layer, { excludeTestServices: true })("glomers test", (it) => {
   it.effect("finds a missing refresh with --strict --seeds, unless --kv chooses the store", () =>
@@ -53,7 +71,12 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers test", (it) =>
 
   it.effect("names a flood once while one of several seeds is still running", () =>
     Effect.gen(function* () {
-      const { stdout } = yield* test("3b --node-count 2 --time-limit 1 --recovery 4 --seeds 1..1", "floods")
+      const flags = "test 3b --node-count 2 --time-limit 1 --recovery 300 --seeds 1..1 --out".split(" ")
+      const out = yield* temporaryDirectory
+      const { stdout } = yield* invoke([...flags, out, "--bin", bin, "--", "floods"]).pipe(
+        untilFlooded,
+        withoutThreads(out)
+      )
       assert.lengthOf(stdout.match(/^challenge 3b, seed 1: .* the same broadcast keeps repeating$/gm) ?? [], 1)
     })
   )
