@@ -1,5 +1,5 @@
 /** `glomers check`: judges a stored run and prints the verdict. */
-import { Console, Effect, Option, Path } from "effect"
+import { Console, Effect, Option, Path, Struct } from "effect"
 import type { Validity } from "../../../checkers/Verdict.ts"
 import { cannotRun, Invalid } from "../../../plan/CannotRun.ts"
 import * as FailureText from "../../../plan/FailureText.ts"
@@ -42,9 +42,16 @@ export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<ty
     yield* Console.log(TestReport.encode(report))
   } else {
     const details = FailureText.details(report)
-    yield* Console.log([...(details === "" ? [] : [details, ""]), ReportTable.table([report])].join("\n"))
+    const table = ReportTable.table([isText ? withoutWorkloadFigures(report) : report])
+    yield* Console.log([...(details === "" ? [] : [details, ""]), table].join("\n"))
   }
   return yield* report.valid ? Effect.void : new Invalid()
+})
+
+/** The figures of a workload are its latencies, which would all be zero for a `history.txt`, since it has no times. */
+const withoutWorkloadFigures = (report: TestReport.TestReport): TestReport.TestReport => ({
+  ...report,
+  results: Struct.omit(report.results, ["workload"])
 })
 
 /** What the verdict about a `history.txt` rests on, if the workload ends with final operations. */

@@ -124,6 +124,14 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers check", (it) =
     })
   )
 
+  it.effect("shows no latencies for a history.txt, instead of latencies of zero", () =>
+    Effect.gen(function* () {
+      const lines = "0\t:invoke\t:broadcast\t7\n0\t:ok\t:broadcast\t7\n1\t:invoke\t:read\tnil\n1\t:ok\t:read\t[7]\n"
+      const { stdout } = yield* check("history.txt", lines, "-w", "broadcast")
+      assert.match(stdout, /^broadcast +- +valid +- +- +- +1 /m)
+    })
+  )
+
   it.effect("shows the operations of a proof, and no steps, if a history with faults has no messages", () =>
     Effect.gen(function* () {
       const lines = [
