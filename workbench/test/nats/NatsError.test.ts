@@ -14,7 +14,7 @@ describe("an error of the client", () => {
     assert.strictEqual(fromClient("?")._tag, "NoAnswer")
   })
 
-  it("explains what to do", () => {
+  it("has a plain text, which names the remedy if there is one", () => {
     assert.match(fromClient(named("JetStreamNotEnabled", "jetstream is not enabled")).text, /nats-server -js has it/)
     assert.match(fromClient(Object.assign(new Error("no suitable peers"), { code: 10005 })).text, /peers: .*--replicas/)
     assert.strictEqual(fromClient(named("TimeoutError", "timeout")).text, "NATS gave no answer in time")

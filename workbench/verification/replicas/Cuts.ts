@@ -30,7 +30,10 @@ export const patterns = (design: Design, size: number): ReadonlyArray<Pattern> =
   })
 }
 
-/** Loses the push of a write, and expects the write in time. The seed draws what the nodes know of each other by then. */
+/**
+ * Loses the push of a write, and expects the write in time. The seed draws the cuts, restarts and writes before it, so
+ * each node's record of its peers' progress may be old or new.
+ */
 export const run = (
   design: Design,
   { down, links, nodeIds, writer }: Pattern,
