@@ -51,6 +51,10 @@ export const outcomeOf = (exit: Exit.Exit<unknown, unknown>): string | undefined
       ? hang
       : errorOf(exit.cause).name
 
+/** Runs a test, and returns {@link outcomeOf} its exit. */
+export const outcomeOfRun = (test: Effect.Effect<unknown, unknown>): Effect.Effect<string | undefined> =>
+  Effect.map(Effect.exit(test), outcomeOf)
+
 /**
  * Fails with the error of a test, and these lines after its message. The error is a plain copy: the original may be
  * frozen or shared between tests, and Vitest would print what its `toJSON` returns, or only the parts of an aggregate.

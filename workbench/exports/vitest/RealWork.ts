@@ -8,21 +8,32 @@
 import { Context, Effect, Exit, Fiber, Function, Scheduler } from "effect"
 import { AsyncLocalStorage, createHook } from "node:async_hooks"
 import { clearTimeout, setTimeout } from "node:timers"
+import type { Nodes } from "../../run/Simulation.ts"
 import { Outside } from "../../world/time/VirtualTime.ts"
 import * as Site from "./Site.ts"
 
 /** How long one run waits in real time. It equals Vitest's default timeout, which limits a test of `it.effect`. */
 export const Patience = Context.Reference<number>("glomers/vitest/RealWork/Patience", { defaultValue: () => 5000 })
 
-/** Runs a simulation. Returns its exit, lines about real work that did not end, and an effect that repeats the run. */
-export const run = Effect.fnUntraced(function* <A, E>(simulation: Effect.Effect<A, E>) {
-  const attempt = (work: RealWork) => watch(simulation, work)
+export interface Run<A, E> {
+  readonly exit: Exit.Exit<A, E>
+  /** Names the real work that did not end. */
+  readonly lines: ReadonlyArray<string>
+  /** Runs the simulation or a variant of it, as a search does, at the pace of this run. */
+  readonly repeat: <A2, E2>(simulation: Effect.Effect<A2, E2>) => Effect.Effect<A2, E2>
+}
+
+/** Runs a simulation. `hasFailed` recognises a result that fails the test. */
+export const run = Effect.fnUntraced(function* <A, E>(
+  simulation: Effect.Effect<A, E>,
+  hasFailed: (result: A) => boolean = Function.constFalse
+): Effect.fn.Return<Run<A, E>> {
   const patienceMillis = yield* Patience
   let work = new RealWork(patienceMillis, false)
-  let exit = yield* attempt(work)
-  if (Exit.isFailure(exit) && work.wasPassed) {
+  let exit = yield* Effect.exit(watch(simulation, work))
+  if (work.wasPassed && (Exit.isFailure(exit) || hasFailed(exit.value))) {
     work = new RealWork(patienceMillis, true)
-    const paced = yield* attempt(work)
+    const paced = yield* Effect.exit(watch(simulation, work))
     // If no real work has ended, only state from outside the test can make the second run differ.
     exit = work.usefulMillis === undefined ? exit : paced
   }
@@ -32,18 +43,28 @@ export const run = Effect.fnUntraced(function* <A, E>(simulation: Effect.Effect<
   return {
     exit,
     lines: work.lines(),
-    again: Effect.suspend(() => attempt(new RealWork(repeatMillis, isPaced)))
+    repeat: (other) => Effect.suspend(() => watch(other, new RealWork(patienceMillis, isPaced, repeatMillis)))
   }
 })
 
+/** Like {@link run}, unless the nodes are a program, whose pipes are no work of the test. */
+export const runNodes = <A, E>(
+  nodes: Nodes,
+  simulation: Effect.Effect<A, E>,
+  hasFailed?: (result: A) => boolean
+): Effect.Effect<Run<A, E>> =>
+  "program" in nodes
+    ? Effect.map(Effect.exit(simulation), (exit) => ({ exit, lines: [], repeat: Function.identity }))
+    : run(simulation, hasFailed)
+
 /** Runs a simulation once, without a second run. */
-export const once = <A, E>(simulation: Effect.Effect<A, E>): Effect.Effect<Exit.Exit<A, E>> =>
+export const once = <A, E>(simulation: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   Effect.flatMap(Effect.service(Patience), (millis) => watch(simulation, new RealWork(millis, false)))
 
-const watch = <A, E>(simulation: Effect.Effect<A, E>, work: RealWork): Effect.Effect<Exit.Exit<A, E>> =>
+const watch = <A, E>(simulation: Effect.Effect<A, E>, work: RealWork): Effect.Effect<A, E> =>
   Effect.acquireUseRelease(
     Effect.sync(() => work.hook.enable()),
-    () => Effect.exit(Effect.provideService(simulation, Outside, work)),
+    () => Effect.provideService(simulation, Outside, work),
     () => Effect.sync(() => work.close())
   )
 
@@ -79,6 +100,8 @@ class RealWork implements Outside {
   usefulMillis: number | undefined
 
   readonly #patienceMillis: number
+  /** The patience with work that may never end, which is all but requests and tasks. */
+  readonly #limitMillis: number
   readonly #works = new Map<number, Work>()
   readonly #promises = new Set<number>()
   #waitedMillis = 0
@@ -88,8 +111,9 @@ class RealWork implements Outside {
   /** While requests are running, the fibers that they have resumed. */
   #held: Map<Fiber.Fiber<unknown, unknown>, () => void> | undefined
 
-  constructor(patienceMillis: number, isPaced: boolean) {
+  constructor(patienceMillis: number, isPaced: boolean, limitMillis = patienceMillis) {
     this.#patienceMillis = patienceMillis
+    this.#limitMillis = limitMillis
     this.isPaced = isPaced
   }
 
@@ -124,8 +148,8 @@ class RealWork implements Outside {
     }
   })
 
-  enter<A>(start: () => A): A {
-    return owner.run(this, start)
+  enter<A>(part: () => A): A {
+    return owner.run(this, part)
   }
 
   wait(nowNanos: number, nextNanos: number): Effect.Effect<void> | undefined {
@@ -151,7 +175,7 @@ class RealWork implements Outside {
       this.wasPassed = true
       return undefined
     }
-    if (!isPatient) {
+    if (this.#waitedMillis >= this.#limitMillis) {
       this.#abandoned ??= { works, promises: [...this.#promises] }
       return undefined
     }

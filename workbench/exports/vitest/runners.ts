@@ -8,6 +8,7 @@ import * as FiberOrder from "../../world/time/FiberOrder.ts"
 import type { Future } from "../../world/time/Seeds.ts"
 import { fail } from "./cluster.ts"
 import * as FailedTest from "./FailedTest.ts"
+import * as RealWork from "./RealWork.ts"
 import * as SeededTest from "./SeededTest.ts"
 import * as Switches from "./Switches.ts"
 
@@ -48,14 +49,16 @@ export const run = Effect.fnUntraced(function* <A, E, Size extends number, A2, E
   }
   // Other tests load neither Effect's cluster nor SQLite.
   const Application = yield* Effect.promise(() => import("../effect-cluster/Application.ts"))
-  const repeat = (chosen: Application.Case, future?: Future) =>
+  const simulation = (chosen: Application.Case, future?: Future) =>
     Application.run(application, options, chosen, program, future)
   const beganMillis = yield* Clock.currentTimeMillis
   const given = parse(seed)
-  const first = yield* repeat(given)
+  const real = yield* RealWork.run(simulation(given), ({ exit }) => Exit.isFailure(exit))
+  const first = yield* real.exit
   if (Exit.isSuccess(first.exit)) {
     return first.exit.value
   }
+  const repeat = (chosen: Application.Case, future?: Future) => real.repeat(simulation(chosen, future))
   const outcome = given.faults === undefined ? yield* smallest(first, repeat) : first
   const { exit, record, repeated } = outcome
   const size = options.runners
@@ -91,7 +94,12 @@ export const run = Effect.fnUntraced(function* <A, E, Size extends number, A2, E
   const faults = printAll(repeated.faults.filter(isStrike)) || "no faults"
   const inputs = repeated.inputs.length > 0 ? `; inputs ${repeated.inputs.join(" ")}` : ""
   return yield* fail(cause, record, { seed: repeated.seed, size }, context, {
-    found: [`Smallest case: ${faults}${inputs}`, ...switches, ...(point?.verdict === "stretch" ? point.text : [])],
+    found: [
+      `Smallest case: ${faults}${inputs}`,
+      ...real.lines,
+      ...switches,
+      ...(point?.verdict === "stretch" ? point.text : [])
+    ],
     repeated: outcome === first ? seed : print(repeated),
     ...(point !== undefined && { pinpoint: point })
   })

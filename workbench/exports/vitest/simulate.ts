@@ -10,6 +10,7 @@ import * as TestReport from "../../plan/TestReport.ts"
 import { unmet, whyUnmet } from "../../world/faults/ChosenMessages.ts"
 import * as Intervention from "../../world/faults/Intervention.ts"
 import * as FailedTest from "./FailedTest.ts"
+import * as RealWork from "./RealWork.ts"
 import * as SeededTest from "./SeededTest.ts"
 import * as Switches from "./Switches.ts"
 
@@ -59,10 +60,12 @@ export const run = Effect.fnUntraced(function* (
   const settings = { ...rest, ...(chosen && { interventions: chosen }) }
   const { seed } = settings
   const again = FailedTest.command(seed, context)
-  const judged = yield* JudgedTest.run(nodes, settings).pipe(
+  const simulation = JudgedTest.run(nodes, settings)
+  const real = yield* RealWork.runNodes(nodes, simulation, ({ result }) => !result.valid)
+  const judged = yield* real.exit.pipe(
     Effect.mapError((failed) => {
       const log = failed.log.map((line) => `  ${line}`)
-      return failure([`With seed ${seed} ${failed.message}`, ...log, "", `To run it again: ${again}`])
+      return failure([`With seed ${seed} ${failed.message}`, ...log, "", ...real.lines, `To run it again: ${again}`])
     })
   )
   const { anomalies, result, warnings, workload } = judged
@@ -97,14 +100,15 @@ export const run = Effect.fnUntraced(function* (
     ...Finding.byWeight(TestReport.problemsOf(report)).flatMap(EvidenceText.lines),
     ...(report.remarks ?? []).map((remark) => `  note: ${remark}`)
   ]
-  const verdict = Effect.match(JudgedTest.run(nodes, settings), {
+  const verdict = Effect.match(real.repeat(simulation), {
     onSuccess: (other) => (other.result.valid ? undefined : "invalid"),
     onFailure: () => "no verdict"
   })
   const { fibers: mode } = judged.options
   const switches = mode === "random" ? yield* Switches.explain({ mode, failure: "invalid", again: verdict }) : []
+  const found = [...real.lines, ...switches]
   return yield* Effect.fail(
-    failure([`${title} is not valid`, ...proofs, "", ...switches, `To run it again: ${again}`, `All of it: ${stored}`])
+    failure([`${title} is not valid`, ...proofs, "", ...found, `To run it again: ${again}`, `All of it: ${stored}`])
   )
 })
 

@@ -1,16 +1,21 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
-import { Effect, FileSystem } from "effect"
+import { Cause, Effect, FileSystem, Layer } from "effect"
 import { TestClock } from "effect/testing"
 import { pbkdf2, randomBytes } from "node:crypto"
 import { readdir } from "node:fs/promises"
 import { type AddressInfo, connect, createServer } from "node:net"
 import { gzip } from "node:zlib"
 import { layer } from "../../../../examples/gossip.ts"
+import { Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as cluster from "../../../exports/vitest/cluster.ts"
+import { Directory } from "../../../exports/vitest/FailedTest.ts"
 import { Patience } from "../../../exports/vitest/RealWork.ts"
+import * as runners from "../../../exports/vitest/runners.ts"
+import * as simulate from "../../../exports/vitest/simulate.ts"
 import { context, firstMessage } from "../../support/exports/vitest/firstError.ts"
 import { racy } from "../../support/exports/vitest/races.ts"
+import { onlySmallest } from "../../support/exports/vitest/runnerFailures.ts"
 
 const timer = (millis: number) =>
   Effect.callback<void>((resume) => {
@@ -55,6 +60,43 @@ it.effect.each(Object.entries(waits))("a test may wait for %s, with or without a
 
 it.effect("the program of a cluster may wait for a real timer", () =>
   patiently(cluster.run(layer, { size: 1, seed: "1" }, () => Effect.timeout(timer(20), "1 minute"), context))
+)
+
+const echoAfter = (wait: Effect.Effect<unknown>) => Echo.toLayer({ echo: ({ echo }) => Effect.as(wait, { echo }) })
+
+/** The other kinds of test, in which a node or a program waits for an effect. */
+const kinds = Object.entries({
+  "it.cluster": (wait: Effect.Effect<unknown>) =>
+    cluster.run(echoAfter(wait), { size: 1, seed: "1" }, ({ nodes }) => nodes[0].call(Echo.echo, { echo: 1 }), context),
+  "it.simulate": (wait: Effect.Effect<unknown>) =>
+    simulate.run(echoAfter(wait), { workload: "echo", nodeCount: 1, timeLimit: "1 second", seed: "1" }, context),
+  "it.runners": (wait: Effect.Effect<unknown>) =>
+    onlySmallest(
+      runners.run(Layer.empty, { runners: 1, fibers: "fifo" }, () => Effect.timeout(wait, "1 minute"), "1", context)
+    )
+})
+
+/** The error of such a test, whose run is stored in a temporary folder. */
+const errorOf = Effect.fnUntraced(function* (test: Effect.Effect<unknown, unknown>) {
+  const directory = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
+  return yield* Effect.matchCause(Effect.provideService(test, Directory, directory), {
+    onFailure: (cause) => String(Cause.squash(cause)),
+    onSuccess: () => "passes"
+  })
+}, Effect.provide(NodeServices.layer))
+
+it.effect.each(kinds)("%s waits for a real timer and a folder", ([, test]) =>
+  Effect.gen(function* () {
+    assert.strictEqual(yield* errorOf(test(timer(20))), "passes")
+    assert.strictEqual(yield* errorOf(test(Effect.replicateEffect(list, 10))), "passes")
+  }).pipe(patiently)
+)
+
+it.effect.each(kinds)("%s names a real timer for which it waits too long, and the remedy works", ([, test]) =>
+  Effect.gen(function* () {
+    assert.match(yield* errorOf(test(timer(1e9))), /stopped waiting for a real timer [^]*TestClock\.withLive/)
+    assert.strictEqual(yield* errorOf(test(TestClock.withLive(timer(30)))), "passes")
+  }).pipe(impatiently)
 )
 
 it.effect("a test does not wait for real work that it does not need", () =>
@@ -112,4 +154,19 @@ it.effect("a race after real work is explained like any other", () =>
   Effect.map(patiently(firstMessage(Effect.andThen(list, racy["cache loads once"]))), (message) =>
     assert.match(message, /\n\nIt passes without .*\nA fiber yields:\n +after: .*Ref\.get\(slot\)/)
   )
+)
+
+it.effect("a race is explained although a request takes much longer in the search, as on a busy machine", () =>
+  Effect.gen(function* () {
+    // Only the first run after the failure has many rounds.
+    let [rounds, failures] = [1, 0]
+    const hash = calledBack((done) => {
+      pbkdf2("secret", "salt", rounds, 8, "sha512", done)
+      rounds = 1
+    })
+    const race = Effect.onError(racy["cache loads once"], () =>
+      Effect.sync(() => (rounds = ++failures === 1 ? 1e6 : 1))
+    )
+    assert.match(yield* patiently(firstMessage(Effect.andThen(hash, race))), /\n\nIt passes without /)
+  })
 )
