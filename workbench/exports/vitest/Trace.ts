@@ -27,7 +27,6 @@ export interface Traced {
   open: Line | undefined
   /** The `yield*` that it has reached, but whose effect has not begun. */
   reached: { readonly site: Site.Site; readonly effect: unknown } | undefined
-
   /** Its last call of `sleep`. */
   timer: Timer | undefined
   /** The last effect that it has evaluated. */
@@ -46,11 +45,11 @@ export interface Position extends Readonly<Pick<Traced, "open" | "reached" | "is
   readonly of: Traced
   /** The name of the innermost `Effect.fn` that the fiber itself has called. */
   readonly name: string | undefined
+  readonly hasStarted: boolean
 }
 
 export interface Line {
   readonly site: Site.Site
-
   readonly outer: Line | undefined
   /** The line has ended once the fiber's stack no longer has this frame at this depth. */
   readonly depth: number
@@ -236,9 +235,10 @@ const unstarted = {
 }
 
 export const positionOf = (of: Traced): Position => {
-  const { fiber, inherited, isInterrupted, open, reached } = of
+  const { effect, fiber, inherited, isInterrupted, open, reached } = of
   const { stackFrame } = fiber.cache
-  return { of, open, reached, isInterrupted, name: stackFrame === inherited ? undefined : stackFrame?.name }
+  const name = stackFrame === inherited ? undefined : stackFrame?.name
+  return { of, open, reached, isInterrupted, name, hasStarted: effect !== undefined }
 }
 
 export const isAlive = ({ fiber }: Traced): boolean => fiber.pollUnsafe() === undefined

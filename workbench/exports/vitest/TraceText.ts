@@ -130,10 +130,15 @@ export const interruptions = (trace: Trace.Trace, marks: ReadonlyArray<Mark>, ha
     .slice(-limits.steps)
     .flatMap((each) => {
       const source = sourceOf(each)
-      const waits = Arr.dedupe(each.victims.flatMap((victim) => quoteOpen("waits in", victim))).slice(0, limits.lines)
+      const victim = each.victims[0]!
+      const isUnstarted = !victim.hasStarted && each.by !== undefined && originOf(victim) !== whereIs(each.by)
+      const places = isUnstarted
+        ? Site.quote("forked at", originOf(victim))
+        : Arr.dedupe(each.victims.flatMap((at) => quoteOpen("waits in", at))).slice(0, limits.lines)
       // Libraries interrupt their own fibers all the time, such as the timer of a timeout that was not needed.
-      const isRoutine = source.length === 0 || (waits.length === 0 && each.timer === undefined)
-      return isRoutine ? [] : [[titleOf(each, "a fiber"), ...source, ...waits].join("\n")]
+      const isRoutine = source.length === 0 || (places.length === 0 && each.timer === undefined)
+      const title = titleOf(each, isUnstarted ? "a fiber before it starts" : "a fiber")
+      return isRoutine ? [] : [[title, ...source, ...places].join("\n")]
     })
   return Arr.dedupe(texts.toReversed()).slice(0, limits.events).toReversed()
 }

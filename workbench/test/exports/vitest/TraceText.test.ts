@@ -60,6 +60,22 @@ describe("a hang", () => {
     )
   )
 
+  it.effect("names the fork of a fiber that was interrupted before it started", () =>
+    prints(
+      Effect.gen(function* () {
+        const closed = yield* Deferred.make<void>()
+        const job = yield* Effect.forkChild(Effect.ensuring(Effect.never, Deferred.succeed(closed, undefined)))
+        yield* Fiber.interrupt(job)
+        yield* Deferred.await(closed)
+      }),
+      "An interruption reaches a fiber before it starts:",
+      "  from: yield* Fiber.interrupt(job)",
+      "  forked at: const job = ",
+      "The test waits:",
+      "  in: yield* Deferred.await(closed)"
+    )
+  )
+
   it.effect("does not say that a fiber is in the function that has only forked it", () =>
     Effect.gen(function* () {
       const idle = Effect.gen(function* () {
