@@ -6,6 +6,7 @@ import { Context, Duration, Effect, FileSystem, Layer, Redacted, References } fr
 import { ConnectTimeout } from "../../nats/connect.ts"
 import { Nats } from "../../nats/Nats.ts"
 import type * as Settings from "../../nats/Settings.ts"
+import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
 import * as NatsServer from "../../testbed/NatsServer.ts"
 import * as Operator from "../support/nats/Operator.ts"
 
@@ -181,6 +182,22 @@ describe.skipIf(!NatsServer.isInstalled)("connecting to NATS", () => {
         yield* until(() => reconnections() > 0)
         assert.notStrictEqual(current(), first)
       }).pipe(Effect.provide(Nats.layer({ address, ...trusting })))
+    }).pipe(quietly)
+  )
+
+  it.live("logs which server of a list it has lost, and which it has reached", () =>
+    Effect.gen(function* () {
+      const servers = [yield* NatsServer.make(), yield* NatsServer.make()]
+      const address = NatsServer.addressOf(servers.map(({ url }) => url).join())
+      const { entries, layer } = LogRecorder.make()
+      const { connection } = Context.get(yield* Layer.build(Layer.provide(Nats.layer({ address }), layer)), Nats)
+      const [lost, other] = servers[0].url.endsWith(`:${connection.info.port}`) ? servers : servers.toReversed()
+      yield* lost.kill
+      yield* until(() => entries.length >= 2)
+      assert.deepStrictEqual(
+        entries.map(({ text }) => JSON.parse(text).flat().join()),
+        [`Lost the connection to ${lost.url}`, `Connected to ${other.url}`]
+      )
     }).pipe(quietly)
   )
 
