@@ -320,12 +320,20 @@ export class RunFailed extends Schema.TaggedError<RunFailed>()("RunFailed", {
     })
   }
 
-  /** The last lines that the node logged, under a heading, and the reported races; empty if there are none. */
+  /** The last lines that the node logged, under a heading, the reported races, and how to find the line of a crash. */
   get logLines(): ReadonlyArray<string> {
     const races = this.remains?.races ?? []
     const isRace = races.length === 0 && this.log.some((line) => line.includes("fatal error: concurrent map "))
-    return [...lastLines(this.log), ...races, ...(isRace ? [toRaceDetector] : [])]
+    const isBadAccess = /^was ended by SIG(SEGV|BUS)\b/.test(this.problem)
+    return [
+      ...lastLines(this.log),
+      ...races,
+      ...(isRace ? [toRaceDetector] : []),
+      ...(isBadAccess ? [toSanitizer] : [])
+    ]
   }
 }
 
 const toRaceDetector = "This is a data race. To see both of its lines, build with go build -race, and repeat the test."
+const toSanitizer =
+  "To see the line of a program in C or C++, build it with -g -fsanitize=address, and repeat the test."
