@@ -54,6 +54,16 @@ export const ClusterRecord = Schema.Struct({
 })
 export type ClusterRecord = typeof ClusterRecord.Type
 
+/** The `challenge` of a program that solves none. */
+export const noChallenge = ""
+
+/** The `build` of any program behind `glomers bridge`. It defines its own messages, so its builds may be mixed. */
+export const bridgedBuild = "of its own"
+
+/** Names the program of a cluster or a node, as in `5b sharded` or `main.ts`. */
+export const programOf = ({ challenge, strategy }: Pick<Candidate, "challenge" | "strategy">): string =>
+  challenge === noChallenge ? strategy : `${challenge} ${strategy}`
+
 /** A node that wants to join a cluster. `size` is the number of nodes, which is needed to create the cluster. */
 export interface Candidate {
   readonly challenge: string
@@ -181,7 +191,7 @@ export const remove = Effect.fn("Cluster.remove")(function* (cluster: ClusterNam
 const difference = (candidate: Candidate, record: ClusterRecord): string | undefined => {
   const { challenge, nodes, replicas, strategy } = record
   if (challenge !== candidate.challenge || strategy !== candidate.strategy) {
-    return `runs ${challenge} ${strategy}, and this node is ${candidate.challenge} ${candidate.strategy}`
+    return `runs ${programOf(record)}, and this node is ${programOf(candidate)}`
   }
   if (candidate.size !== undefined && candidate.size !== nodes.length) {
     return `has ${nodes.length} nodes, not ${candidate.size}`

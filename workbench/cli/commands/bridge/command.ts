@@ -1,12 +1,16 @@
 import { Struct } from "effect"
-import { Command, Flag } from "effect/cli"
-import * as CommonFlags from "../../command-flags/CommonFlags.ts"
+import { Argument, Command, Flag } from "effect/cli"
 import * as NatsFlags from "../../command-flags/NatsFlags.ts"
 import { parameters as ofNode } from "../../command-flags/nodeParameters.ts"
 
 export const parameters = {
-  challenge: CommonFlags.challenge("The challenge that the program solves"),
-  args: CommonFlags.programArguments(),
+  // Variadic, since effect/cli adds the arguments after `--`.
+  challenge: Argument.String("challenge").pipe(
+    Argument.variadic(),
+    Argument.withDescription(
+      "The challenge that the program solves, if any; arguments after -- are passed to the program"
+    )
+  ),
   bin: Flag.String("bin").pipe(Flag.withDescription("The program, which speaks Maelstrom's protocol")),
   transport: NatsFlags.server,
   cluster: NatsFlags.cluster,
@@ -19,6 +23,11 @@ export const bridge = Command.make("bridge", parameters).pipe(
     {
       command: "glomers bridge 3b --bin ./node --cluster mine --nodes 3",
       description: "Run one of three nodes; glomers services provides their stores"
+    },
+    {
+      command:
+        "glomers bridge --bin ./main.ts --cluster locks --nodes 3 --node n0 -- --durability synced --data-dir data",
+      description: "Run a node that has calls of its own, and pass arguments to its program"
     }
   ])
 )

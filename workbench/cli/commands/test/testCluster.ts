@@ -49,7 +49,7 @@ export const plan = (
   const { nodes, strategy } = record
   const challenge = find(record.challenge)
   const flag = refused(input)
-  const runs = `the cluster ${cluster} runs ${record.challenge} ${strategy} on ${nodes.length} nodes`
+  const runs = `the cluster ${cluster} runs ${NatsCluster.programOf(record)} on ${nodes.length} nodes`
   if (Option.isSome(input.seeds)) {
     return cannotRun("a cluster runs one test at a time: use --seed and --test-count instead of --seeds")
   }
@@ -59,6 +59,9 @@ export const plan = (
   }
   if (flag !== undefined) {
     return cannotRun(`${flag} cannot be combined with --transport`)
+  }
+  if (record.challenge === NatsCluster.noChallenge) {
+    return cannotRun(`${runs}; to test it, create it with a challenge, as in glomers bridge 3b`)
   }
   if (challenge === undefined) {
     return cannotRun(`${runs}, which this glomers does not know`)
