@@ -1,5 +1,6 @@
 /** Finds kinds of requests that a node never answered again, from some time to the end of a test. */
 import { Function } from "effect"
+import { decode } from "../data/Bodies.ts"
 import { maxOf, minOf } from "../data/Extremes.ts"
 import { list } from "../data/list.ts"
 import { type Call, calls, type ClientBinding, entries, type History, nodeName } from "../record/History.ts"
@@ -36,7 +37,7 @@ export const remarks = (record: Trace.Source & { history: History }, binding: Cl
 const hasLateReply = (record: Trace.Source, silences: ReadonlyArray<Silence>): boolean => {
   const { messages, replyTo } = traceOf(record)
   const isOf = ({ message, sent }: Trace.Traced, { f, node, timedOut }: Silence) =>
-    message.dest === node && sent >= beganAt(timedOut[0]!) && message.body.type === f
+    message.dest === node && sent >= beganAt(timedOut[0]!) && decode(message.body).type === f
   return messages.some(
     (each) =>
       isClient(each.message.src) && silences.some((silence) => isOf(each, silence)) && replyTo(each) !== undefined

@@ -80,9 +80,11 @@ const lists: Order.Order<ReadonlyArray<unknown>> = Order.combine(
 const numbers = (left: unknown, right: unknown) =>
   isInteger(left) && isInteger(right)
     ? integers(fromJson(left), fromJson(right))
-    : Order.Number(magnitude(left), magnitude(right))
+    : Order.Number(toNumber(left), toNumber(right))
 
-const magnitude = (value: unknown): number => Number(isExactNumber(value) ? value.rawJSON : value)
+/** The nearest double of a number, and `NaN` for any other value. `Number` throws for some values of JSON. */
+export const toNumber = (value: unknown): number =>
+  isExactNumber(value) ? Number(value.rawJSON) : Predicate.isNumber(value) ? value : Number.NaN
 
 /**
  * Numbers the values of a history from 0 in the order in which they are added, so properties of each value can be

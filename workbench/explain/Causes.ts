@@ -4,7 +4,7 @@ import type { Anomaly } from "../checkers/Verdict.ts"
 import { minOf } from "../data/Extremes.ts"
 import type { Call } from "../record/History.ts"
 import { arrival } from "../record/Replies.ts"
-import { isBetweenServers, isRequest } from "../record/Trace.ts"
+import { bodyOf, isBetweenServers, isRequest } from "../record/Trace.ts"
 import { isOfMessage } from "../world/faults/Intervention.ts"
 import * as Candidates from "./Candidates.ts"
 import { endOf, index, type Reason, type Run, sentDuring, sentOf, type Setting } from "./IndexedRun.ts"
@@ -102,16 +102,20 @@ const failedHandler = ({ nodeOf, nodes, trace }: Run, calls: ReadonlyArray<Call>
         ({ message }) => nodes.includes(message.src) && message.dest === nodeOf(call)
       )
     )
-    .find(({ message: { body } }) => body.type === "error" && body["code"] === unexpected)
-  const [asked, error] = [answer && trace.requestOf(answer), String(answer?.message.body["text"])]
-  return asked && { cause: { kind: "failed-handler", ...sentOf(asked), error }, messages: [asked, answer!] }
+    .find((each) => bodyOf(each).error?.code === unexpected)
+  const asked = answer && trace.requestOf(answer)
+  if (answer === undefined || asked === undefined) {
+    return undefined
+  }
+  const error = bodyOf(answer).error!.text || `code ${unexpected}`
+  return { cause: { kind: "failed-handler", ...sentOf(asked), error }, messages: [asked, answer] }
 }
 
 /** Reports that a node stopped answering, if several requests arrived after its last reply and waited for `timeout`. */
 const silence = (run: Run, node: string): Reason | undefined => {
   const { faults = {}, interventions = [], periods } = run
   const { messages, replyTo } = run.trace
-  const last = messages.findLast(({ message }) => message.src === node && message.body.in_reply_to !== undefined)
+  const last = messages.findLast((each) => each.message.src === node && bodyOf(each).inReplyTo !== undefined)
   const arrived = messages
     .filter(({ message, receivedAt = -1 }) => message.dest === node && receivedAt > (last?.position ?? -1))
     .toSorted((left, right) => left.receivedAt! - right.receivedAt!)

@@ -1,4 +1,5 @@
 /** Derives the facts that are listed below the steps. Each fact follows from the trace alone. */
+import { decode } from "../data/Bodies.ts"
 import { list } from "../data/list.ts"
 import { isClient } from "../record/isClient.ts"
 import { isBetweenServers, type Traced } from "../record/Trace.ts"
@@ -235,10 +236,10 @@ const unanswered = ({ rowOf, run }: Context, asked: ReadonlyArray<Traced>): Read
     .filter((request) => run.trace.replyTo(request) === undefined)
     .slice(0, 1)
     .map((request) => {
-      const [{ body, dest }, row] = [request.message, rowOf(request)]
-      const f = run.calls.find((call) => run.requestsOf(call).includes(request))?.invocation.f ?? body.type
-      const so = f === body.type ? "" : `, so the ${f} that it belongs to did not succeed`
-      return { kind: "unanswered", text: `${dest} never answered the ${body.type} of ${steps([row])}${so}.`, row }
+      const [{ dest }, { name }, row] = [request.message, decode(request.message.body), rowOf(request)]
+      const f = run.calls.find((call) => run.requestsOf(call).includes(request))?.invocation.f ?? name
+      const so = f === name ? "" : `, so the ${f} that it belongs to did not succeed`
+      return { kind: "unanswered", text: `${dest} never answered the ${name} of ${steps([row])}${so}.`, row }
     })
 
 /** Names rows by their step numbers, as in `steps 3 and 6`. The indexes `undefined` and -1 mean a hidden row. */

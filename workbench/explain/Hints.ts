@@ -1,4 +1,5 @@
 /** Chooses the hints for the author of a node. A hint is given only if the run proves its condition. */
+import { decode } from "../data/Bodies.ts"
 import * as Cause from "../checkers/findings/Cause.ts"
 import type { Condition, Questions } from "../checkers/findings/Description.ts"
 import * as Finding from "../checkers/findings/Finding.ts"
@@ -38,7 +39,7 @@ export const find = (
     unanswered: has("unanswered") && run.periods.length === 0,
     forgotten: has("forgotten") && !hasDisk,
     unread: has("forgotten") && hasDisk,
-    apart: others.some(({ body, dest }) => dest !== first!.dest && body.type === first!.body.type),
+    apart: others.some(({ body, dest }) => dest !== first!.dest && decode(body).type === decode(first!.body).type),
     cutOff: proof.requests.some((request) => wasCutOff(run, request)),
     shortfall: excess < 0,
     surplus: excess > 0,
@@ -82,8 +83,10 @@ const wasCutOff = ({ trace }: Run, request: Traced): boolean =>
 
 /** Whether the reply to a poll begins before the offset that was asked for. */
 const isRewound = ({ trace }: Run, reply: Traced): boolean => {
-  const [offsets, logs] = [trace.requestOf(reply)?.message.body["offsets"], reply.message.body["msgs"]].map(Object)
-  return Object.keys(offsets).some((key) => logs[key]?.[0]?.[0] < offsets[key])
+  const [asked, answer] = [decode(trace.requestOf(reply)?.message.body ?? {}), decode(reply.message.body)]
+  return Object.keys(asked.at("offsets") ?? {}).some(
+    (key) => (answer.integerAt("msgs", key, 0, 0) ?? Infinity) < (asked.integerAt("offsets", key) ?? -Infinity)
+  )
 }
 
 /** Whether a client's commit of the offset that is listed can have taken effect after a commit of the greater one. */
@@ -96,7 +99,9 @@ const wasLowered = (
   const commitsOf = (offset: string | undefined) =>
     trace.messages.filter(
       ({ message: { body, src } }) =>
-        isClient(src) && ofCommits.includes(body.type) && String(Object(body["offsets"])[key]) === offset
+        isClient(src) &&
+        ofCommits.includes(decode(body).type) &&
+        `${JSON.stringify(decode(body).at("offsets", key))}` === offset
     )
   const since = commitsOf(committed)[0]?.position ?? Infinity
   return commitsOf(listed).some((each) => isInTime(each) && since < (trace.replyTo(each)?.position ?? Infinity))

@@ -1,6 +1,7 @@
 /** A finished test with its trace, in which the messages of each operation can be looked up. */
 import { Function } from "effect"
 import { Init } from "../../src/protocol/Message.ts"
+import { decode, quoted } from "../data/Bodies.ts"
 import type { Proved } from "../checkers/findings/Cause.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { same } from "../data/JsonValue.ts"
@@ -10,7 +11,7 @@ import * as FaultsInForce from "../record/FaultsInForce.ts"
 import { firstFinal } from "../record/firstFinal.ts"
 import { allNodes, type Call, calls, type ClientBinding, type History, nodeName } from "../record/History.ts"
 import { isClient } from "../record/isClient.ts"
-import type { Journal } from "../record/Journal.ts"
+import type { Journal, JournalEntry } from "../record/Journal.ts"
 import * as Trace from "../record/Trace.ts"
 import type { Traced } from "../record/Trace.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
@@ -43,8 +44,9 @@ export interface Setting extends ClientBinding {
   readonly interventions?: ReadonlyArray<Intervention>
 }
 
-export interface Run extends Setting {
-  readonly journal: Journal
+export interface Run extends Omit<Setting, "journal"> {
+  /** The entries have bodies that must be decoded, like the messages of the trace. */
+  readonly journal: ReadonlyArray<Omit<JournalEntry, "message"> & Pick<Traced, "message">>
   readonly originNanos: number
   readonly trace: Trace.Trace
   readonly nodes: ReadonlyArray<string>
@@ -79,7 +81,7 @@ export const index = (setting: Setting): Run => {
   }
   const isSetup = (traced: Traced): boolean => {
     const { message } = isClient(traced.message.dest) ? (trace.requestOf(traced) ?? traced) : traced
-    return isClient(message.src) && [Init.type, workload.setup?.call.type].includes(message.body.type)
+    return isClient(message.src) && [Init.type, workload.setup?.call.type].includes(decode(message.body).type)
   }
   return {
     ...setting,
@@ -137,7 +139,7 @@ export const originsOf = Function.memoize(({ journal, trace }: Run): ReadonlyArr
 })
 
 /** The parts of a message that a cause quotes. */
-export const sentOf = ({ message: { body, dest, src } }: Traced) => ({ src, dest, body })
+export const sentOf = ({ message: { body, dest, src } }: Traced) => ({ src, dest, body: quoted(body) })
 
 /**
  * Finds the requests of an operation. A history names processes, whereas messages name clients. A process uses one
@@ -169,9 +171,12 @@ const requestFinder = (setting: Setting, { messages }: Trace.Trace, isSetup: Run
       firstWhere(own, (other) => endOf(other) >= (during.at(-1)?.sent ?? Infinity)),
       firstWhere(own, ({ invocation }) => invocation.time > (during[0]?.sent ?? -Infinity))
     )
-    const quoting = during.find(({ message }) => f in message.body && same(message.body[f], value))
+    const quoting = during.find((each) => {
+      const field = Trace.bodyOf(each).at(f)
+      return field !== undefined && same(field, value)
+    })
     const single = during.length === touching.length ? during[touching.indexOf(call)] : quoting
-    const isNamed = ({ message }: Traced) => message.body.type === f
+    const isNamed = (each: Traced) => Trace.bodyOf(each).type === f
     return single !== undefined && (isNamed(single) || !during.some(isNamed)) ? [single] : during
   }
 }

@@ -3,7 +3,7 @@
  * has led from the node that received the request.
  */
 import { isClient } from "../record/isClient.ts"
-import type { Traced } from "../record/Trace.ts"
+import { bodyOf, type Traced } from "../record/Trace.ts"
 import type { Run } from "./IndexedRun.ts"
 
 export interface Reach {
@@ -52,7 +52,7 @@ export const reach = (
 }
 
 /** Whether a message is a store's `write_ok`. That reply is always the same, so it reveals nothing of other nodes. */
-const isMute = ({ message }: Traced): boolean => message.src.endsWith("-kv") && message.body.type === "write_ok"
+const isMute = (traced: Traced): boolean => traced.message.src.endsWith("-kv") && bodyOf(traced).type === "write_ok"
 
 /** The chain of messages that first led to a server. Empty if no chain did, or if the server received the request. */
 export const chainTo = ({ informed, request }: Reach, server: string): ReadonlyArray<Traced> => {

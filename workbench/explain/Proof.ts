@@ -1,4 +1,5 @@
 /** The part of a run that a checker names: the requests of the clients, and the replies that cannot be right. */
+import { decode } from "../data/Bodies.ts"
 import { isMalformed } from "../checkers/Composite.ts"
 import * as Finding from "../checkers/findings/Finding.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
@@ -128,7 +129,7 @@ const missesIn = ({ finding }: Anomaly): Proof["misses"] =>
     ? finding.steps.filter((step) => "relation" in step && step.relation === "rw")
     : []
 
-const typeOf = ({ message }: Traced): string => message.body.type
+const typeOf = (traced: Traced): string => decode(traced.message.body).type
 
 const inOrder = (all: ReadonlyArray<Traced>) => all.toSorted((left, right) => left.position - right.position)
 
@@ -156,11 +157,16 @@ const passingPoll = (run: Run, { finding }: Anomaly, send: Call | undefined): Ca
   if (send === undefined || (finding?.kind !== "lost-record" && finding?.kind !== "unseen")) {
     return undefined
   }
-  const replyOf = (request: Traced | undefined) => Object(request && run.trace.replyTo(request)?.message.body)
-  const { offset } = replyOf(run.requestsOf(send).at(-1))
-  const asksFor = (request: Traced) => Object(request.message.body["offsets"])[finding.key] <= offset
-  const passes = (request: Traced) => asksFor(request) && replyOf(request).msgs?.[finding.key]?.at?.(-1)?.[0] > offset
-  const isEmpty = (request: Traced) => asksFor(request) && replyOf(request).msgs?.[finding.key]?.[0] === undefined
+  const replyOf = (request: Traced | undefined) => decode((request && run.trace.replyTo(request)?.message.body) ?? {})
+  const offset = replyOf(run.requestsOf(send).at(-1)).integerAt("offset")
+  if (offset === undefined) {
+    return undefined
+  }
+  const { key } = finding
+  const asksFor = ({ message }: Traced) => (decode(message.body).integerAt("offsets", key) ?? Infinity) <= offset
+  const passes = (request: Traced) =>
+    asksFor(request) && (replyOf(request).integerAt("msgs", key, -1, 0) ?? offset) > offset
+  const isEmpty = (request: Traced) => asksFor(request) && replyOf(request).at("msgs", key, 0) === undefined
   const ownRequests = (call: Call) => run.requestsOf(call).filter((each) => typeOf(each) === call.invocation.f)
   const succeeded = run.calls.filter(({ completion }) => completion?.type === "ok")
   return (

@@ -4,7 +4,7 @@
  */
 import { maxOf } from "../data/Extremes.ts"
 import { isClient } from "../record/isClient.ts"
-import { contentOf, isBetweenServers, type Traced } from "../record/Trace.ts"
+import { bodyOf, contentOf, isBetweenServers, type Traced } from "../record/Trace.ts"
 import { isException } from "../data/Exceptions.ts"
 import { type Event, haveSameLinks, upTo } from "./Events.ts"
 import { keyOf, onLink, originsOf, type Run } from "./IndexedRun.ts"
@@ -14,7 +14,6 @@ import * as Reactions from "./Reactions.ts"
 import * as Stores from "./Stores.ts"
 import { aroundGap, lastCallBefore, openCallOf } from "./Suspects.ts"
 import type { Trail } from "./Trails.ts"
-import { fieldsOf } from "./Values.ts"
 
 /** An event, the reply that shares its row, and the later rows that are folded into it. */
 export interface Row {
@@ -143,7 +142,7 @@ export const changesIn = (run: Run, row: Row) =>
   )
 
 /** Whether a message has no field besides its type and ids. */
-const isBare = ({ message }: Traced): boolean => fieldsOf(message.body).length === 0
+const isBare = (traced: Traced): boolean => Object.keys(bodyOf(traced).fields).length === 0
 
 const isOfLinks = ({ fault }: Event): boolean => fault?.kind === "cut" || fault?.kind === "heal"
 
@@ -158,8 +157,7 @@ const withoutNoise = (
   const isOtherFinal = (traced: Traced) => {
     const [origin, request] = [originsOf(run)[traced.message.id], run.trace.requestOf(traced) ?? traced]
     const isRead =
-      isClient(request.message.src) ||
-      (!run.nodes.includes(request.message.dest) && request.message.body.type === "read")
+      isClient(request.message.src) || (!run.nodes.includes(request.message.dest) && bodyOf(request).type === "read")
     const isQuiet = Reactions.isQuiet(Reactions.of(run).at.get(request.receivedAt ?? -1))
     return hasAnswer && origin !== undefined && origin.sent >= run.finalTime && !pinned.has(origin) && isRead && isQuiet
   }
@@ -341,7 +339,10 @@ const signature = (run: Run, row: Row, isExact: boolean): string =>
     ])
   )
 
-const kindOf = ({ message: { body } }: Traced): unknown => (body.type === "error" ? body["code"] : body.type)
+const kindOf = (traced: Traced): number | string => {
+  const { error, type } = bodyOf(traced)
+  return error?.code ?? type
+}
 
 /**
  * Keeps the faults that dropped a message which is shown, and up to `maxFaults` faults for which `matters` holds. The

@@ -3,7 +3,7 @@ import { abridge } from "../data/DisplayText.ts"
 import { list } from "../data/list.ts"
 import { seconds } from "../checkers/findings/Description.ts"
 import { isClient } from "../record/isClient.ts"
-import { isBetweenServers, type Traced } from "../record/Trace.ts"
+import { bodyOf, isBetweenServers, type Traced } from "../record/Trace.ts"
 import type { Crash } from "../world/disk/SimulatedDisk.ts"
 import { isException } from "../data/Exceptions.ts"
 import type { Event } from "./Events.ts"
@@ -13,7 +13,7 @@ import type { Proof } from "./Proof.ts"
 import * as Reactions from "./Reactions.ts"
 import { changesIn, ownEvents, type Row } from "./Rows.ts"
 import * as Stores from "./Stores.ts"
-import { bodyText, changeOf, fieldsOf, textOf } from "./Values.ts"
+import { bodyText, changeOf, textOf } from "./Values.ts"
 
 /** Makes a step of each row. `remark` says what is wrong with the last wrong reply. */
 export const make = (
@@ -84,10 +84,10 @@ export const make = (
 /** The messages whose only field has another name in a message that would otherwise read the same. */
 const confusableIn = (rows: ReadonlyArray<Row>): ReadonlySet<Traced> => {
   const singles = rows.flatMap(ownEvents).flatMap(({ traced }) => {
-    const [field, ...others] = traced ? fieldsOf(traced.message.body) : []
+    const [field, ...others] = traced ? Object.entries(bodyOf(traced).fields) : []
     return traced && field && others.length === 0 ? { traced, name: field[0], value: textOf(field[1]) } : []
   })
-  const alike = Map.groupBy(singles, ({ traced, value }) => `${traced.message.body.type} ${value}`)
+  const alike = Map.groupBy(singles, ({ traced, value }) => `${bodyOf(traced).type} ${value}`)
   const differing = [...alike.values()].filter((some) => some.some(({ name }) => name !== some[0]!.name))
   return new Set(differing.flat().map(({ traced }) => traced))
 }
@@ -112,9 +112,9 @@ const crashOf = ({ disks, originNanos }: Run, node: string, time: number): Crash
   disks?.[node]?.find(({ timeNanos }) => Math.abs(timeNanos - originNanos - time) < 1e3)
 
 const sentOf = ({ trace }: Run, { named }: Proof, traced: Traced, hasNames: boolean, asked?: string): Sent => {
-  const { body, dest, id, src } = traced.message
+  const [{ dest, id, src }, body] = [traced.message, bodyOf(traced)]
   const text = bodyText(body, isBetweenServers(traced) ? 80 : 120, named, asked, hasNames)
-  return { id, src, dest, type: String(body.type), text, fate: trace.fateOf(traced).kind }
+  return { id, src, dest, type: body.type, text, fate: trace.fateOf(traced).kind }
 }
 
 const fateNotes = (run: Run, { delay, isArrival, node, order, time, traced }: Event): ReadonlyArray<string> => {
@@ -132,7 +132,7 @@ const fateNotes = (run: Run, { delay, isArrival, node, order, time, traced }: Ev
     !isArrival && !isClient(traced.message.dest) && whyNotThere(run, traced),
     isArrival === true && order !== traced.receivedAt && "DUPLICATE: arrives once more",
     isArrival === true && isPaused && `waits: ${node} is paused`,
-    setup !== undefined && `arrives while ${node} starts, before its ${setup.message.body.type}`,
+    setup !== undefined && `arrives while ${node} starts, before its ${bodyOf(setup).name}`,
     delay !== undefined && `DELAYED: takes ${Number(delay.toFixed(1))} ms`,
     newer !== undefined && `OUT OF DATE: the store has ${newer}`,
     Stores.isIdleWrite(run, traced) && "NO CHANGE: the key has this value already",
@@ -188,7 +188,7 @@ const readLate = ({ isSetup, trace }: Run, rows: ReadonlyArray<Row>, row: Row): 
     .filter((traced) => !isSetup(traced) && !shows(row, traced))
     .map((traced) => {
       const step = rows.findIndex((each) => shows(each, traced)) + 1
-      return `the ${traced.message.body.type} ${step > 0 ? `of step ${step}` : `from ${traced.message.src}`}`
+      return `the ${bodyOf(traced).name} ${step > 0 ? `of step ${step}` : `from ${traced.message.src}`}`
     })
   return names.length === 0 ? undefined : list(names)
 }

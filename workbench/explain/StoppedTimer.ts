@@ -6,7 +6,7 @@ import { maxOf } from "../data/Extremes.ts"
 import { firstWhere } from "../data/Sorted.ts"
 import { isClient } from "../record/isClient.ts"
 import { arrival } from "../record/Replies.ts"
-import type { Traced } from "../record/Trace.ts"
+import { bodyOf, type Traced } from "../record/Trace.ts"
 import { endOf, type Reason, type Run, sentOf } from "./IndexedRun.ts"
 import type { Proof } from "./Proof.ts"
 
@@ -20,7 +20,7 @@ export const find = (run: Run, { blamed }: Proof): Reason | undefined => {
     return undefined
   }
   const { answer, asked, rest } = first
-  const facts = { ...sentOf(asked), error: answer.message.body, at: arrival(answer), rest }
+  const facts = { ...sentOf(asked), error: sentOf(answer).body, at: arrival(answer), rest }
   return { cause: { kind: "stopped-timer", ...facts }, messages: [asked, answer] }
 }
 
@@ -58,7 +58,7 @@ const stopAfter = (run: Run, { pause, traced: first }: Waking) => {
   const node = first.message.src
   const sent = trace.messages.filter(({ message, position }) => message.src === node && position >= first.position)
   const last = endOfRound(run, sent)
-  if (last?.answer.message.body.type !== "error") {
+  if (last === undefined || bodyOf(last.answer).error === undefined) {
     return undefined
   }
   const [failedAt, end] = [arrival(last.answer), journal.at(-1)!.timeNanos - originNanos]
@@ -66,7 +66,7 @@ const stopAfter = (run: Run, { pause, traced: first }: Waking) => {
   // Any later request may come from the timer, unless it is sent for a client.
   const isForClient = ({ sent }: Traced) => (busy[firstWhere(busy, ({ to }) => to >= sent)]?.from ?? Infinity) <= sent
   const isSilent = sent.every(
-    (each) => each.position <= last.asked.position || each.message.body.in_reply_to !== undefined || isForClient(each)
+    (each) => each.position <= last.asked.position || bodyOf(each).inReplyTo !== undefined || isForClient(each)
   )
   const idle = [...busy, { from: end }].map(({ from }, at) => from - (busy[at - 1]?.to ?? failedAt))
   const wasDown = periods.some(

@@ -1,14 +1,14 @@
 /** Finds lost updates and stale reads in the log of the key-value stores, whose messages have a known form. */
 import { Function, Predicate } from "effect"
 import type { Anomaly } from "../checkers/Verdict.ts"
-import { canonical, label, same as isSameJson } from "../data/JsonValue.ts"
+import { canonical, label, same as isSameJson, toNumber } from "../data/JsonValue.ts"
 import { maxOf, minOf } from "../data/Extremes.ts"
 import { getOrInsert } from "../data/MultiMap.ts"
 import { firstWhere } from "../data/Sorted.ts"
 import type { Call } from "../record/History.ts"
 import { isClient } from "../record/isClient.ts"
 import { arrival, reaction } from "../record/Replies.ts"
-import type { Traced } from "../record/Trace.ts"
+import { bodyOf, type Traced } from "../record/Trace.ts"
 import * as Accesses from "../world/stores/Accesses.ts"
 import type { Change } from "./Explanation.ts"
 import { endOf, type Reason, type Run } from "./IndexedRun.ts"
@@ -134,7 +134,7 @@ export const lowerings = (run: Run): ReadonlyArray<readonly [lower: Traced, high
   accessesOf(run)
     .filter(({ isRead }) => !isRead)
     .flatMap(({ asked, last, value }) =>
-      Number.isInteger(value) && Number(value) < Number(last?.value) ? [[asked, last!.asked] as const] : []
+      Number.isInteger(value) && toNumber(value) < toNumber(last?.value) ? [[asked, last!.asked] as const] : []
     )
 
 /** The stale values that a node read during a wrong operation, and did not ask for again before it answered. */
@@ -168,10 +168,10 @@ const isDuring = ({ nodeOf }: Run, calls: ReadonlyArray<Call>, { message, sent }
 /** The change that a request made to a key of a store, if it made any. */
 export const changesBy = (run: Run, request: Traced): ReadonlyArray<Change> => {
   const access = byMessage(run).get(request)
-  const { body, dest } = request.message
+  const { dest } = request.message
   return access?.asked !== request || access.isRead || same(access.last?.value, access.value)
     ? []
-    : [changeOf(dest, entryOf("", label(body["key"])), access.last?.value, access.value)]
+    : [changeOf(dest, entryOf("", label(bodyOf(request).at("key"))), access.last?.value, access.value)]
 }
 
 /** If this reply of a store contains a stale value, the newer value that the store held at that time. */
@@ -215,7 +215,8 @@ const accessesOf = Function.memoize((run: Run): ReadonlyArray<Access> => {
     ? run.accesses.filter(({ reply }) => byId(reply))
     : replay(run)) {
     const [asked, answer] = [byId(request)!, byId(reply)!]
-    const { key, type } = asked.message.body
+    const body = bodyOf(asked)
+    const [key, type] = [body.at("key"), body.type]
     const access: Access = {
       asked,
       answer,
@@ -225,7 +226,7 @@ const accessesOf = Function.memoize((run: Run): ReadonlyArray<Access> => {
       last: all[last],
       // A value may be a whole database, so it is parsed only on demand.
       get value() {
-        return type === "read" ? answer.message.body["value"] : asked.message.body[type === "cas" ? "to" : "value"]
+        return type === "read" ? bodyOf(answer).at("value") : bodyOf(asked).at(type === "cas" ? "to" : "value")
       }
     }
     const previous = latest.get(userOf(access))
@@ -265,8 +266,8 @@ const isStale = Function.memoize((access: Access): boolean => {
   if (!access.isRead || access.last === undefined) {
     return false
   }
-  const { code, value } = access.answer.message.body
-  return !same(access.last.value, value) && (value !== undefined || code === 20)
+  const { answer, last, value } = access
+  return !same(last.value, value) && (value !== undefined || bodyOf(answer).error?.code === 20)
 })
 
 /** Returns a function that finds whether a write replaced a value that its node had not read. */

@@ -1,6 +1,6 @@
 /** Explains excess traffic by the messages that make up most of it, and slow values by their route. */
 import { arrival } from "../record/Replies.ts"
-import { contentOf, isBetweenServers, type Trace, type Traced } from "../record/Trace.ts"
+import { bodyOf, contentOf, isBetweenServers, type Trace, type Traced } from "../record/Trace.ts"
 import { keyOf, type Reason, type Run, sentOf } from "./IndexedRun.ts"
 import { chainTo, reach } from "./Knowledge.ts"
 
@@ -40,7 +40,7 @@ export const repetition = ({ nodes, trace }: Run): Reason | undefined => {
       of: last.length,
       senders: [...new Set(alike.map(({ message }) => message.src))].toSorted(),
       isOneLink: onLink.length === alike.length,
-      ...(asked && { asked: asked.message.body }),
+      ...(asked && { asked: sentOf(asked).body }),
       ...(returned && { returned: sentOf(returned[1]) })
     },
     messages: returned ?? lastArrived(alike, 2)
@@ -60,7 +60,7 @@ const turnsBack = ({ message: first }: Traced, { message: next }: Traced): boole
 /** The last of these messages that arrived and was answered, with the answer and the next such exchange. */
 const lastReturned = (alike: ReadonlyArray<Traced>, all: ReadonlyArray<Traced>, replyTo: Trace["replyTo"]) => {
   for (const asked of alike.toReversed().slice(0, fewest)) {
-    const answers = asked.message.body.msg_id === undefined ? all : [replyTo(asked) ?? asked]
+    const answers = bodyOf(asked).id === undefined ? all : [replyTo(asked) ?? asked]
     const answer = answers.find(
       (each) => turnsBack(asked, each) && each.received !== undefined && each.sent >= arrival(asked)
     )
@@ -76,7 +76,7 @@ const lastReturned = (alike: ReadonlyArray<Traced>, all: ReadonlyArray<Traced>, 
 export const commonest = ({ trace }: Run): Reason | undefined => {
   const all = trace.messages.filter(isBetweenServers)
   const own = all.filter((each) => trace.requestOf(each) === undefined)
-  const alike = largest(Map.groupBy(own, ({ message }) => message.body.type).values())
+  const alike = largest(Map.groupBy(own, (each) => bodyOf(each).type).values())
   const arrived = new Map<string, number>()
   const repeats = own.filter((each) => {
     const key = keyOf(each)

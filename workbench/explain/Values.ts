@@ -1,8 +1,9 @@
 /** Formats variables and message bodies as short texts, and finds what has changed in a variable. */
 import { Predicate } from "effect"
-import type { Body } from "../../src/protocol/Message.ts"
+import type { Decoded } from "../data/Bodies.ts"
 import { abridge, truncate } from "../data/DisplayText.ts"
 import { isExactNumber } from "../data/ExactNumber.ts"
+import { label } from "../data/JsonValue.ts"
 import { unseen } from "../world/guests/Watch.ts"
 import type { Change } from "./Explanation.ts"
 import type { Named } from "./Proof.ts"
@@ -18,7 +19,7 @@ export const textOf = (value: unknown, room: number = Infinity, named: Named = {
     return value instanceof Set ? `{${items}}` : `[${items}]`
   }
   if (isRecord(value)) {
-    const isNamed = ([name]: [string, unknown]) => name === String(named.key)
+    const isNamed = ([name]: [string, unknown]) => named.key !== undefined && name === label(named.key)
     const print = (entry: [string, unknown]) =>
       `${entry[0]}: ${textOf(entry[1], room, isNamed(entry) || !/^\d+$/.test(entry[0]) ? named : undefined)}`
     return `{${some(Object.entries(value), room, isNamed, print)}}`
@@ -27,22 +28,20 @@ export const textOf = (value: unknown, room: number = Infinity, named: Named = {
 }
 
 /** Prints a body without its ids. It omits the type of the usual reply to `asked`, and the name of a single field. */
-export const bodyText = (body: Body, length: number, named: Named, asked?: string, hasNames = false): string => {
-  if (body.type === "error") {
-    return `error ${textOf(body["code"])} ${abridge(textOf(body["text"] ?? ""), 400)}`
+export const bodyText = (body: Decoded, length: number, named: Named, asked?: string, hasNames = false): string => {
+  const { error, type } = body
+  if (error?.code !== undefined) {
+    return `error ${error.code} ${abridge(textOf(body.at("text") ?? ""), 400)}`
   }
-  const fields = fieldsOf(body)
+  const fields = Object.entries(body.fields)
+  // The names show what an error has in place of a valid code.
+  const showsNames = hasNames || fields.length > 1 || error !== undefined
   const print = (room: number) => {
-    const texts = fields.map(
-      ([name, field]) => `${hasNames || fields.length > 1 ? `${name}=` : ""}${textOf(field, room, named)}`
-    )
-    return body.type === `${asked}_ok` ? texts.join(" ") || "ok" : [body.type, ...texts].join(" ")
+    const texts = fields.map(([name, field]) => `${showsNames ? `${name}=` : ""}${textOf(field, room, named)}`)
+    return type === `${asked}_ok` ? texts.join(" ") || "ok" : [type, ...texts].join(" ").trimStart()
   }
   return fitted(length, print, named.values.length > 0 ? 2 * length : length)
 }
-
-/** The fields of a body, without its type and ids. */
-export const fieldsOf = ({ in_reply_to: _answered, msg_id: _id, type: _type, ...rest }: Body) => Object.entries(rest)
 
 /** The entries that differ between two values of a node's variables, down to the third level. */
 export const changesOf = (

@@ -1,11 +1,11 @@
 /** Finds the values of clients in the messages of nodes, whose format is unknown. */
 import { Function, Predicate } from "effect"
-import type { Body } from "../../src/protocol/Message.ts"
+import { decode, type Decoded } from "../data/Bodies.ts"
 import { isExactNumber } from "../data/ExactNumber.ts"
 import { untyped } from "../data/JsonValue.ts"
 import { append, getOrInsert } from "../data/MultiMap.ts"
 import { isClient } from "../record/isClient.ts"
-import type { Trace, Traced } from "../record/Trace.ts"
+import { bodyOf, type Trace, type Traced } from "../record/Trace.ts"
 import type { Written } from "../workloads/Workload.ts"
 
 /** Returns a function that finds which of `values` a message contains, or `only` one. `all` are all writes. */
@@ -19,9 +19,9 @@ export const finder = <A extends Written>(
   const withoutValues = values.every(({ key }) => key !== undefined) ? undefined : fieldsWithoutValues(messages)
   const fitsColumns = columnFinder(messages, all)
   return (traced, only) => {
-    const { body } = traced.message
+    const body = bodyOf(traced)
     // A reply is about the key of its request.
-    const about = body["key"] ?? (hasKeys ? requestOf(traced)?.message.body["key"] : undefined)
+    const about = body.at("key") ?? (hasKeys ? decode(requestOf(traced)?.message.body ?? {}).at("key") : undefined)
     const isAt = (path: ReadonlyArray<Step>, { hasOffset, key }: Written): boolean =>
       (key === undefined
         ? !withoutValues?.has(fieldOf(body, path))
@@ -48,7 +48,7 @@ const columnFinder = (messages: ReadonlyArray<Traced>, all: ReadonlyArray<Writte
   const columnsOf = (shape: string, places: ReadonlyArray<number>) => {
     const rows = new Set<ReadonlyArray<unknown>>()
     for (let at = 0; at < messages.length && rows.size < sampledRows; at++) {
-      const { body } = messages[at]!.message
+      const body = bodyOf(messages[at]!)
       visit(body, (_, path) => shapeOf(body, path) === shape && rows.add(rowOf(path)))
     }
     const countOf = (key: number, value: number) =>
@@ -60,7 +60,7 @@ const columnFinder = (messages: ReadonlyArray<Traced>, all: ReadonlyArray<Writte
     return columns.filter(({ count }) => count === highest)
   }
 
-  return (body: Body, path: ReadonlyArray<Step>, key: string): boolean => {
+  return (body: Decoded, path: ReadonlyArray<Step>, key: string): boolean => {
     const [row, shape, place] = [rowOf(path), shapeOf(body, path), Number(path.at(-1)?.name)]
     if (shape === undefined || !row.slice(0, place).some((cell) => untyped(cell) === key)) {
       return true
@@ -81,7 +81,7 @@ const rowOf = (path: ReadonlyArray<Step>): ReadonlyArray<unknown> => {
 }
 
 /** Identifies a kind of row by field and length. Undefined for a pair, which is unambiguous, and for a long list. */
-const shapeOf = (body: Body, path: ReadonlyArray<Step>): string | undefined => {
+const shapeOf = (body: Decoded, path: ReadonlyArray<Step>): string | undefined => {
   const { length } = rowOf(path)
   return length > 2 && length <= 8 ? `${fieldOf(body, path)} ${length}` : undefined
 }
@@ -94,7 +94,7 @@ const fieldsWithoutValues = Function.memoize((messages: ReadonlyArray<Traced>): 
   const invented = new Map<string, Set<number>>()
   const since = new Map<string, Map<number, number>>()
   for (const { message, received = Infinity, sent } of messages.filter((each) => !isClient(each.message.dest))) {
-    const { body, dest, src } = message
+    const [{ dest, src }, body] = [message, decode(message.body)]
     const known = since.get(src)
     const told = getOrInsert(since, dest, () => new Map<number, number>())
     let list: object | undefined
@@ -125,7 +125,7 @@ const fieldsWithoutValues = Function.memoize((messages: ReadonlyArray<Traced>): 
 const fewInvented = 2
 
 /** The path of a value within messages of its type. All elements of a list have the same path. */
-const fieldOf = ({ type }: Body, path: ReadonlyArray<Step>): string =>
+const fieldOf = ({ type }: Decoded, path: ReadonlyArray<Step>): string =>
   [type, ...path.map(({ name, within }) => (Array.isArray(within) ? "" : name))].join(".")
 
 /** A list or object on the path to a value, and the key or index at which the path continues. */
@@ -135,8 +135,7 @@ type Step = { readonly within: object; name: string | number }
  * Visits all primitive values in a body, except for the fields that every message has. A message can have thousands of
  * values, so the path changes in place.
  */
-const visit = (body: Body, see: (value: unknown, path: ReadonlyArray<Step>) => void) => {
-  const { in_reply_to: _answered, msg_id: _id, type: _type, ...rest } = body
+const visit = (body: Decoded, see: (value: unknown, path: ReadonlyArray<Step>) => void) => {
   const path: Array<Step> = []
   const enter = (json: unknown): void => {
     if (!Predicate.isObjectOrArray(json) || isExactNumber(json)) {
@@ -149,7 +148,7 @@ const visit = (body: Body, see: (value: unknown, path: ReadonlyArray<Step>) => v
     }
     path.pop()
   }
-  enter(rest)
+  enter(body.fields)
 }
 
 /** Whether a number is the first element of a pair, or is in a field for offsets. */

@@ -14,7 +14,7 @@ export interface Timed {
   readonly message: {
     readonly src: string
     readonly dest: string
-    readonly body: { readonly msg_id?: unknown; readonly in_reply_to?: unknown }
+    readonly body: object
   }
   readonly sent: number
   readonly received?: number
@@ -38,7 +38,9 @@ export const pair = <A extends Timed>(messages: ReadonlyArray<A>): Replies<A> =>
     unpaired ??= Map.groupBy(messages, linkOf)
     const open = new Map<string, Array<A>>()
     for (const each of unpaired.get(linkOf(asked)) ?? []) {
-      const { body, dest, src } = each.message
+      const { dest, src } = each.message
+      // Ids may be any JSON, so only their texts are compared.
+      const body: { readonly msg_id?: unknown; readonly in_reply_to?: unknown } = each.message.body
       const candidates = open.get(`${dest} ${JSON.stringify(body.in_reply_to)}`)
       if (candidates !== undefined) {
         // A node may pass a request on in its client's name. One reply then answers all copies.

@@ -5,6 +5,7 @@
  * else to its latest unanswered request.
  */
 import type { NodeId } from "../../src/protocol/NodeId.ts"
+import { decode } from "../data/Bodies.ts"
 import type { Journal, NumberedMessage } from "./Journal.ts"
 import { isClient } from "./isClient.ts"
 import { reaction } from "./Replies.ts"
@@ -44,8 +45,8 @@ export const make = (journal: Journal): ReadonlyArray<Span> => {
   }
 
   for (const { event, message, timeNanos: now } of journal) {
-    const { body, dest, id, src } = message
-    const { in_reply_to: answered, msg_id: asked } = body
+    const { dest, id, src } = message
+    const { id: asked, inReplyTo: answered } = decode(message.body)
     const isReply = event === "send" && answered !== undefined
     const ends = byId.get(isReply ? (trace.requestOf(trace.byId(id)!)?.message.id ?? -1) : id)
     if (event === "send" && answered === undefined) {
@@ -77,5 +78,7 @@ export const make = (journal: Journal): ReadonlyArray<Span> => {
   return spans
 }
 
-const errorOf = ({ body }: NumberedMessage): string | undefined =>
-  body.type === "error" ? `error ${String(body["code"])}: ${String(body["text"])}` : undefined
+const errorOf = ({ body }: NumberedMessage): string | undefined => {
+  const { error } = decode(body)
+  return error && `error ${error.code ?? `whose ${error.problem}`}: ${error.text}`
+}

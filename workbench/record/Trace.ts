@@ -5,6 +5,7 @@
  * asked for, and fates are found on demand.
  */
 import { Init } from "../../src/protocol/Message.ts"
+import { decode, type Decoded, type Raw } from "../data/Bodies.ts"
 import { append } from "../data/MultiMap.ts"
 import * as FaultsInForce from "./FaultsInForce.ts"
 import type { History } from "./History.ts"
@@ -25,13 +26,18 @@ export interface Trace extends Replies.Replies<Traced> {
 
 /** A message of the journal. Times are nanoseconds of the history's time. */
 export interface Traced {
-  readonly message: NumberedMessage
+  readonly message: Observed
   readonly sent: number
   /** The position of its sending in the journal. Without latency, only positions give the order of events. */
   readonly position: number
   /** When it first reached a receiver that was not down, and the position of that arrival. */
   readonly received?: number
   readonly receivedAt?: number
+}
+
+/** A message of any program. Its body can only be read with `Bodies.decode`. */
+export interface Observed extends Omit<NumberedMessage, "body"> {
+  readonly body: Raw
 }
 
 /**
@@ -106,18 +112,20 @@ export const make = ({ faults, history = [], journal = [], originNanos = 0 }: So
   return { messages, byId: (id) => byId[id], ...Replies.pair(messages), fateOf, restarts, crashAt }
 }
 
+/** The decoded body of a message in a trace or in a journal. */
+export const bodyOf = ({ message }: Pick<Traced, "message">): Decoded => decode(message.body)
+
 export const isBetweenServers = ({ message: { dest, src } }: Pick<Traced, "message">): boolean =>
   !isClient(src) && !isClient(dest)
 
 /** Whether a message expects a reply. */
-export const isRequest = ({ message: { body } }: Pick<Traced, "message">): boolean =>
-  body.msg_id !== undefined && body.in_reply_to === undefined
+export const isRequest = (traced: Pick<Traced, "message">): boolean => {
+  const { id, inReplyTo } = bodyOf(traced)
+  return id !== undefined && inReplyTo === undefined
+}
 
 /** A body as text, without the ids that differ between repetitions. */
-export const contentOf = ({ message }: Pick<Traced, "message">): string => {
-  const { in_reply_to: _answered, msg_id: _id, ...rest } = message.body
-  return JSON.stringify(rest)
-}
+export const contentOf = (traced: Pick<Traced, "message">): string => bodyOf(traced).content
 
 /** Whether a body is short enough for a search that compares the contents of many messages. */
 export const isShort = ({ size }: Journal[number]): boolean => size < 1000
@@ -135,7 +143,7 @@ type Start = Pick<Traced, "message" | "position">
 /** Every `init` that a node was sent after its first. */
 const restartsIn = (journal: Journal): ReadonlyArray<Start> => {
   const inits = journal.flatMap(({ event, message }, position) =>
-    event === "send" && isClient(message.src) && message.body.type === Init.type ? { message, position } : []
+    event === "send" && isClient(message.src) && decode(message.body).type === Init.type ? { message, position } : []
   )
   return inits.filter((init) => init !== inits.find(({ message }) => message.dest === init.message.dest))
 }

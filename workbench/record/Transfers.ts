@@ -1,7 +1,7 @@
 /** Transfers: messages of a trace in the form in which results store them. */
 import { Schema } from "effect"
 import { NodeId } from "../../src/protocol/NodeId.ts"
-import { AnyBody } from "../data/Bodies.ts"
+import { AnyBody, quoted } from "../data/Bodies.ts"
 import type { Trace, Traced } from "./Trace.ts"
 
 /**
@@ -36,7 +36,7 @@ export const transferOf = ({ fateOf }: Trace, traced: Traced): Transfer => {
   const fate = fateOf(traced)
   return {
     sent,
-    message: { id: message.id, src: message.src, dest: message.dest, body: message.body },
+    message: { id: message.id, src: message.src, dest: message.dest, body: quoted(message.body) },
     ...(received !== undefined && { received }),
     ...(fate.kind === "in-flight" && { isInFlight: true }),
     ...(fate.kind === "lost" && fate.fault !== undefined && { lostTo: fate.fault.description })

@@ -6,7 +6,7 @@ import { firstWhere } from "../data/Sorted.ts"
 import * as FaultsInForce from "../record/FaultsInForce.ts"
 import { type History, isClientOperation } from "../record/History.ts"
 import type { Journal, JournalEntry } from "../record/Journal.ts"
-import { contentOf, isBetweenServers, isRequest, isShort } from "../record/Trace.ts"
+import { bodyOf, contentOf, isBetweenServers, isRequest, isShort } from "../record/Trace.ts"
 import * as frozenLoops from "./frozenLoops.ts"
 
 /** About `messages` were sent within a second. If they kept a client waiting, `stalled` has the seconds. */
@@ -110,15 +110,15 @@ const pollsIn = (entries: Journal): ReadonlyArray<string> => {
   const polls: Array<string> = []
   let requests = 0
   for (const entry of entries.filter(isBetweenServers)) {
-    const { body, dest, src } = entry.message
+    const [{ dest, src }, body] = [entry.message, bodyOf(entry)]
     if (entry.event === "recv") {
-      hasReply.set(dest, body.in_reply_to !== undefined)
+      hasReply.set(dest, body.inReplyTo !== undefined)
     } else if (isRequest(entry)) {
       requests++
-      open.add(`${src} ${dest} ${body.msg_id}`)
+      open.add(`${src} ${dest} ${body.id}`)
       polls.push(...(hasReply.get(src) === true ? [`${linkOf(entry)} ${contentOf(entry)}`] : []))
     } else {
-      open.delete(`${dest} ${src} ${body.in_reply_to}`)
+      open.delete(`${dest} ${src} ${body.inReplyTo}`)
     }
   }
   // A poll has four entries with its reply, and eight if its receiver passes it on.
@@ -198,12 +198,12 @@ const streaksIn = (sent: Journal): { readonly ended: number; readonly open: numb
   const streaks = new Map<string, { readonly answer: string; readonly length: number }>()
   let ended = 0
   for (const entry of sent) {
-    const { body, dest, src } = entry.message
-    const request = asked.get(`${dest} ${src} ${body.in_reply_to}`)
+    const [{ dest, src }, body] = [entry.message, bodyOf(entry)]
+    const request = asked.get(`${dest} ${src} ${body.inReplyTo}`)
     if (isRequest(entry)) {
-      asked.set(`${src} ${dest} ${body.msg_id}`, `${dest} ${contentOf(entry)}`)
+      asked.set(`${src} ${dest} ${body.id}`, `${dest} ${contentOf(entry)}`)
     } else if (request !== undefined) {
-      const answer = body.type === "error" ? String(body["code"]) : contentOf(entry)
+      const answer = body.error === undefined ? body.content : `${body.error.code ?? body.error.problem}`
       const before = streaks.get(request) ?? { answer, length: 0 }
       ended = before.answer === answer ? ended : Math.max(ended, before.length)
       streaks.set(request, { answer, length: before.answer === answer ? before.length + 1 : 1 })
@@ -229,10 +229,12 @@ export const repeatedType = (journal: Journal, { messages, operations }: Counts)
   const short = ofServers.filter((entry) => entry.event === "send" && isShort(entry))
   const sent = [...Map.groupBy(short, linkOf).values()]
     .filter((link) => link.length > maxOnLink)
-    .flatMap((link) => link.filter(({ message }) => message.body.in_reply_to === undefined))
-  return [...Map.groupBy(sent, contentOf).values()].find(
+    .flatMap((link) => link.filter((entry) => bodyOf(entry).inReplyTo === undefined))
+  const repeated = [...Map.groupBy(sent, contentOf).values()].find(
     (copies) => copies.length > Math.max(100, maxOnLink * new Set(copies.map(linkOf)).size)
-  )?.[0]!.message.body.type
+  )
+  // A flood of messages without a type has no name.
+  return (repeated && bodyOf(repeated[0]!).type) || undefined
 }
 
 const linkOf = ({ message: { dest, src } }: JournalEntry): string => `${src} ${dest}`

@@ -9,7 +9,7 @@ import { firstFinal } from "../record/firstFinal.ts"
 import { isClientOperation } from "../record/History.ts"
 import { isClient } from "../record/isClient.ts"
 import type { Journal, JournalEntry } from "../record/Journal.ts"
-import { contentOf, isShort } from "../record/Trace.ts"
+import { bodyOf, contentOf, isShort } from "../record/Trace.ts"
 import type { TestRecord } from "./TestProgram.ts"
 
 /** At most one loop between the nodes, and one with a store. */
@@ -44,7 +44,7 @@ const circulating = (ending: Journal, nodes: ReadonlySet<string>): ReadonlyArray
   )
   const [most] = [...Map.groupBy(sent, ({ message: { dest, src } }) => `${src} ${dest}`).values()]
     .filter((link) => link.length > maxOnLink)
-    .map((link) => link.filter(({ message }) => message.body.in_reply_to === undefined))
+    .map((link) => link.filter((entry) => bodyOf(entry).inReplyTo === undefined))
     .filter((link) => link.length > maxOnLink)
     .flatMap((link) => Array.from(Map.groupBy(link, contentOf)))
     .toSorted(([, left], [, right]) => right.length - left.length)
@@ -128,7 +128,7 @@ const copiesIn = (journal: Journal, nodes: ReadonlySet<string>): ReadonlyArray<C
 const refusedForever = (journal: Journal, ending: Journal, nodes: ReadonlySet<string>): ReadonlyArray<Anomaly> => {
   const isStore = (name: NodeId) => !nodes.has(name) && !isClient(name)
   const isRefusal = ({ event, message }: JournalEntry) =>
-    event === "recv" && isStore(message.src) && message.body["code"] === preconditionFailed
+    event === "recv" && isStore(message.src) && bodyOf({ message }).error?.code === preconditionFailed
   const late = new Set(ending.filter(isRefusal))
   /** The loops by node and content of the request, and again by node and id of each copy. */
   const [loops, asked] = [new Map<string, Loop>(), new Map<string, Loop>()]
@@ -144,9 +144,9 @@ const refusedForever = (journal: Journal, ending: Journal, nodes: ReadonlySet<st
       }))
       loop.count += timeNanos - loop.refusedNanos <= atOnceNanos ? 1 : 0
       loop.refusedNanos = -Infinity
-      asked.set(`${src} ${message.body.msg_id}`, loop)
+      asked.set(`${src} ${bodyOf(entry).id}`, loop)
     }
-    const loop = event === "recv" && isStore(src) ? asked.get(`${dest} ${message.body.in_reply_to}`) : undefined
+    const loop = event === "recv" && isStore(src) ? asked.get(`${dest} ${bodyOf(entry).inReplyTo}`) : undefined
     if (loop === undefined) {
       continue
     }

@@ -1,7 +1,7 @@
 /** Finds messages that keep causing each other while simulated time stands still. */
 import { firstWhere } from "../data/Sorted.ts"
 import type { Journal, JournalEntry } from "../record/Journal.ts"
-import { contentOf, isBetweenServers, isShort } from "../record/Trace.ts"
+import { bodyOf, contentOf, isBetweenServers, isShort } from "../record/Trace.ts"
 import * as Services from "../world/stores/Services.ts"
 
 /** Entries that are less than this many nanoseconds apart belong to one instant. */
@@ -52,8 +52,7 @@ const instantAt = (beganNanos: number) => {
       inFlight.delete(id)
     } else if (isBetweenServers(entry) && isShort(entry)) {
       const last = lastReceived.get(src)
-      // Some libraries write null or 0 into the `in_reply_to` of a request.
-      const isReply = Boolean(entry.message.body.in_reply_to) || Services.names.some((name) => name === src)
+      const isReply = bodyOf(entry).namesRequest || Services.names.some((name) => name === src)
       const before = last?.isReply === true && !isReply ? undefined : last
       const key = `${src} ${dest} ${contentOf(entry)}`
       const length = (before?.length ?? 0) + 1

@@ -1,6 +1,7 @@
 /** Warnings that only the messages of a run show, since they change no answer to an operation. */
 import { Init } from "../../src/protocol/Message.ts"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
+import { decode } from "../data/Bodies.ts"
 import { found } from "../checkers/findings/Finding.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { truncate } from "../data/DisplayText.ts"
@@ -30,10 +31,10 @@ const repeatedInitReplies = (journal: Journal): ReadonlyArray<Anomaly> => {
     // Reading a body parses it, so only the first request of each client is read.
     if (isClient(src) && !clients.has(src)) {
       clients.add(src)
-      if (message.body.type === Init.type) {
+      if (decode(message.body).type === Init.type) {
         replies.set(src, { node: dest, count: 0 })
       }
-    } else if (replies.get(dest)?.node === src && message.body.type === Init.replyType) {
+    } else if (replies.get(dest)?.node === src && decode(message.body).type === Init.replyType) {
       replies.get(dest)!.count++
     }
   }

@@ -5,7 +5,8 @@
  * (Meng, Pîrlea, Roychoudhury and Sergey, "Greybox fuzzing of distributed systems", 2023).
  */
 import { Duration, Hash, type Random } from "effect"
-import type { Body } from "../../src/protocol/Message.ts"
+import { label } from "../data/JsonValue.ts"
+import type { Raw } from "../data/Bodies.ts"
 import { isOfMessage, type Action, type Intervention } from "../world/faults/Intervention.ts"
 import type { Journal } from "../record/Journal.ts"
 import { isClient } from "../record/isClient.ts"
@@ -148,11 +149,11 @@ export const reached = (journal: Journal): ReadonlyArray<number> => {
 }
 
 /** The type of a message, its error code, and roughly the length of its lists. */
-const shape = (body: Body): string =>
+const shape = (body: Raw): string =>
   Object.entries(body)
-    .map(([key, value]) =>
+    .map(([key, value]: [string, unknown]) =>
       key === "type" || key === "code"
-        ? String(value)
+        ? label(value)
         : Array.isArray(value)
           ? `${key}${Math.ceil(Math.log2(value.length + 1))}`
           : ""

@@ -1,7 +1,7 @@
 /** The result of a search for the moment at which a run went wrong: when it was, and what happened then. */
 import { Effect, Schema } from "effect"
 import { versioned } from "../data/versioned.ts"
-import { payloadOf } from "../data/Bodies.ts"
+import * as Bodies from "../data/Bodies.ts"
 import { truncate } from "../data/DisplayText.ts"
 import * as EvidenceText from "../explain/EvidenceText.ts"
 import * as Trace from "../record/Trace.ts"
@@ -222,7 +222,7 @@ const happened = ({ end, from, isExplained, to, trace }: Stretch, { writtenNanos
 
 const maxLines = 12
 
-const isSetup = ({ message }: Traced): boolean => /^(init|topology)(_ok)?$/.test(String(message.body.type))
+const isSetup = ({ message }: Traced): boolean => /^(init|topology)(_ok)?$/.test(Bodies.decode(message.body).type)
 
 /** The latest message between the asked node and another server that was in flight when the request arrived. */
 const inFlightAt = ({ message: { dest: node }, received: time = 0 }: Traced, all: ReadonlyArray<Traced>) =>
@@ -249,13 +249,15 @@ const sentence = (cause: Event): string => {
     case "arrived":
     case "asked": {
       const { body, dest } = cause.transfer.message
-      const request = [body.type, ...Object.values(payloadOf(body)).map((field) => JSON.stringify(field))].join(" ")
+      const { fields, type } = Bodies.decode(body)
+      const request = [type, ...Object.values(fields).map((field) => JSON.stringify(field))].join(" ")
       const meanwhile = cause.inFlight === undefined ? "" : ` while the ${nameOf(cause.inFlight)} was in flight`
       return `${dest} was asked to ${truncate(request, 60)}${meanwhile}.`
     }
   }
 }
 
-const nameOf = ({ message: { body, dest, src } }: Transfer): string => `${body.type} message from ${src} to ${dest}`
+const nameOf = ({ message: { body, dest, src } }: Transfer): string =>
+  `${Bodies.decode(body).type} message from ${src} to ${dest}`.trimStart()
 
 const delayOf = ({ received, sent }: Transfer | Traced): number => received! - sent

@@ -3,6 +3,7 @@
  * kind. Times are nanoseconds of the history's time, and values of stores are JSON text.
  */
 import type { Body } from "../../../src/protocol/Message.ts"
+import { decode } from "../../data/Bodies.ts"
 import { abridge, truncate } from "../../data/DisplayText.ts"
 import { canonical } from "../../data/JsonValue.ts"
 import { list } from "../../data/list.ts"
@@ -23,15 +24,14 @@ type Replacement = Place & { older: Write; newer: Write }
 type Repetition = Sent & Record<"share" | "of", number> & Partial<{ asked: Body; returned: Sent }> & Senders
 type Senders = { senders: ReadonlyArray<string>; isOneLink: boolean }
 
-/** A body as text, without the ids that differ between repetitions. */
-const payload = ({ in_reply_to: _answered, msg_id: _id, ...rest }: Body): string => JSON.stringify(rest)
-
 const brief = (text: string): string => truncate(text, 120)
 
-const quote = (body: Body): string => brief(payload(body))
+const quote = (body: Body): string => brief(decode(body).content)
 
 const response = (returned: Body, sent: Body): string =>
-  payload(returned) === payload(sent) ? "sent the same back" : `answered ${quote(returned)}`
+  decode(returned).content === decode(sent).content ? "sent the same back" : `answered ${quote(returned)}`
+
+const ofType = (type: string): string => (type === "" ? "have no type" : `are of the type ${type}`)
 
 const compareAndSet = [
   "What prevents a write to the store from replacing a change that the writer has not read?",
@@ -77,7 +77,7 @@ const causes = {
   "distinct-messages": ({ body, dest, src }: Sent) =>
     `Hardly any of them repeat; the last that arrived was ${quote(body)} from ${src} to ${dest}`,
   "common-messages": (facts: Sent & Record<"share" | "replies" | "repeated", number>) => [
-    `Of the messages between servers, ${facts.share} % are of the type ${facts.body.type}, such as ${quote(facts.body)} from ${facts.src} to ${facts.dest}` +
+    `Of the messages between servers, ${facts.share} % ${ofType(decode(facts.body).type)}, such as ${quote(facts.body)} from ${facts.src} to ${facts.dest}` +
       (facts.replies > 0 ? `. ${facts.replies} % are replies` : "") +
       (facts.repeated > 0 ? `. ${facts.repeated} % repeat a message that had already arrived` : ""),
     facts.repeated >= 25

@@ -6,6 +6,7 @@ import { FetchHttpClient, HttpClient, type HttpClientError, HttpClientRequest } 
 import { OtlpResource, OtlpSerialization, type OtlpTracer } from "effect/observability"
 import { excerpt } from "../../../src/protocol/Text.ts"
 import { describeErrno } from "../../../src/services/storage/Files.ts"
+import { decode } from "../../data/Bodies.ts"
 import { truncate } from "../../data/DisplayText.ts"
 import * as Spans from "../../record/Spans.ts"
 import type { Journal } from "../../record/Journal.ts"
@@ -58,7 +59,7 @@ export const send = Effect.fn("Otlp.send")(function* (url: string, title: string
     ...run,
     spanId: identifier(BigInt(index + 2), 16),
     parentSpanId: identifier(BigInt(parent + 2), 16),
-    name: message.body.type,
+    name: decode(message.body).name,
     kind: kinds[kind],
     startTimeUnixNano: at(from),
     endTimeUnixNano: at(to),

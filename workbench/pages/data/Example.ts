@@ -1,5 +1,5 @@
 /** The example that a run without anomalies shows: one value, from its write to a read that returns it. */
-import { same } from "../../data/JsonValue.ts"
+import { same, toNumber } from "../../data/JsonValue.ts"
 import * as Evidence from "../../explain/Evidence.ts"
 import { type Call, calls, nodeName, type Operation } from "../../record/History.ts"
 import type { Written } from "../../workloads/Workload.ts"
@@ -15,7 +15,7 @@ export const make = (run: Evidence.Setting): Evidence.Evidence | undefined => {
   const after = (first: Call) => done.filter((call) => call !== first && call.invocation.time >= first.completion!.time)
   const follow = (least: number, isElsewhere: boolean) => {
     for (const write of done) {
-      for (const written of valuesOf(setting, write).filter(({ value }) => Number(value) >= least)) {
+      for (const written of valuesOf(setting, write).filter(({ value }) => toNumber(value) >= least)) {
         const read = after(write).find(
           (each) => (nodeOf(each) !== nodeOf(write)) === isElsewhere && returns(each.completion!, written)
         )
@@ -46,7 +46,7 @@ const valuesOf = ({ workload }: Evidence.Setting, { invocation }: Call): Readonl
 const returns = ({ f, value: result }: Operation, { key, value }: Written): boolean => {
   const holds = (read: unknown) => [read].flat().some((each) => same(each, value))
   if (!Array.isArray(result)) {
-    return f === "read" && Number(result) >= Number(value)
+    return f === "read" && toNumber(result) >= toNumber(value)
   }
   if (f === "read") {
     return key === undefined ? holds(result) : same(result[0], key) && holds(result[1])

@@ -1,5 +1,6 @@
 /** The figures of a run in plain words: "27.7 s until the slowest value was in every answer". */
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import { toNumber } from "../../data/JsonValue.ts"
 import { isClient } from "../../record/isClient.ts"
 import { duration } from "./Numbers.ts"
 import { lost, type PageData } from "./PageData.ts"
@@ -48,7 +49,7 @@ export const spread = ({ finalReads }: PageData) => {
   const all = new Set(finalReads.flatMap(({ values }) => values))
   const nodes = finalReads.map(({ node, values }) => {
     const known = new Set(values)
-    return { node, lacks: [...all].filter((value) => !known.has(value)).toSorted((a, b) => Number(a) - Number(b)) }
+    return { node, lacks: [...all].filter((value) => !known.has(value)).toSorted((a, b) => toNumber(a) - toNumber(b)) }
   })
   return { all: all.size, missing: new Set(nodes.flatMap(({ lacks }) => lacks)).size, nodes }
 }

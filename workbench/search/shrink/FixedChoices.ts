@@ -4,9 +4,8 @@
  * Operations become a script. Faults of the nemesis, and the fates and latencies of messages, become interventions.
  */
 import { Duration, Equal, Predicate } from "effect"
-import type { Body } from "../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
-import { payloadOf } from "../../data/Bodies.ts"
+import { decode, type Decoded } from "../../data/Bodies.ts"
 import { isOfMessage, type Intervention, type OfMessage } from "../../world/faults/Intervention.ts"
 import * as Fate from "../../world/network/Fate.ts"
 import { type Journal, linkNumbers } from "../../record/Journal.ts"
@@ -192,11 +191,11 @@ export const renumber = (
 const marked = ({ journal, originNanos }: TestRecord, mark: Mark) => {
   const counts = new Map<string, number>()
   return sent(journal).map(({ link: { dest, nth, src }, message, name, timeNanos }) => {
-    const alike = `${src} ${dest} ${mark === "time" ? timeNanos - originNanos : textOf(message.body)}`
+    const alike = `${src} ${dest} ${mark === "time" ? timeNanos - originNanos : textOf(decode(message.body))}`
     const count = counts.get(alike) ?? 0
     counts.set(alike, count + 1)
     return { nth, name, place: `${alike} ${count}` }
   })
 }
 
-const textOf = (body: Body): string => `${body.type} ${JSON.stringify(payloadOf(body))}`
+const textOf = ({ fields, type }: Decoded): string => `${type} ${JSON.stringify(fields)}`

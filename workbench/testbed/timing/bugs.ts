@@ -5,7 +5,6 @@ import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 import * as Trace from "../../record/Trace.ts"
 import { crashes } from "../../record/FaultsInForce.ts"
-import { isClient } from "../../record/isClient.ts"
 import * as BrowserScript from "../../world/guests/BrowserScript.ts"
 import type { Nodes } from "../../run/Simulation.ts"
 import type { Settings } from "../../run/TestOptions.ts"
@@ -52,14 +51,10 @@ const ofCrashes: Bug["causes"] = ({ history, originNanos }) =>
 /** The first messages that carried the value, if they were lost. */
 const ofLosses: Bug["causes"] = ({ journal, originNanos }, about) =>
   Trace.make({ journal, originNanos })
-    .messages.filter(
-      ({ message: { body, dest, src }, received }) =>
-        received === undefined &&
-        !isClient(src) &&
-        !isClient(dest) &&
-        Array.isArray(body["values"]) &&
-        body["values"].some((value) => about.includes(String(value)))
-    )
+    .messages.filter((each) => {
+      const values = each.received === undefined && Trace.isBetweenServers(each) && Trace.bodyOf(each).at("values")
+      return Array.isArray(values) && values.some((value) => about.includes(String(value)))
+    })
     .map(({ sent }) => at(sent + originNanos))
 
 const usual: Settings = {

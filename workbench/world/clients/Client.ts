@@ -3,12 +3,13 @@
  *
  * After `maelstrom.client`.
  */
-import { Duration, Effect, Predicate, Result, Schema } from "effect"
+import { Duration, Effect, Result, Schema } from "effect"
 import { type Body, MessageId } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { encoder } from "../../../src/protocol/Payload.ts"
 import type { AnyRpc, Reply, Request } from "../../../src/protocol/Rpc.ts"
 import { Crash, type ErrorBody, fromBody, type RpcError, Timeout } from "../../../src/protocol/RpcError.ts"
+import * as Bodies from "../../data/Bodies.ts"
 import { append } from "../../data/MultiMap.ts"
 import type { Network } from "../network/Network.ts"
 import { type Timeline, toNanos } from "../time/Timeline.ts"
@@ -146,8 +147,9 @@ interface PendingCall {
 }
 
 const resultOf = <R extends AnyRpc>(rpc: R, node: NodeId, body: Body): Effect.Effect<Reply<R>, CallError> => {
-  if (body.type === "error") {
-    return Effect.fail(fromBody(errorBodyOf(body)))
+  const { error } = Bodies.decode(body)
+  if (error !== undefined) {
+    return Effect.fail(fromBody(errorBodyOf(body, error)))
   }
   const reply = decode(rpc, node, body)
   return Result.isSuccess(reply)
@@ -156,16 +158,10 @@ const resultOf = <R extends AnyRpc>(rpc: R, node: NodeId, body: Body): Effect.Ef
 }
 
 /** Maelstrom does not check the form of an error: an invalid code is an unknown error, and the text may be any JSON. */
-const errorBodyOf = (body: Body): ErrorBody => {
-  const { code, text: original } = body
-  const text =
-    Predicate.isNullish(original) || Predicate.isString(original) ? (original ?? "") : JSON.stringify(original)
-  if (Predicate.isNumber(code) && Number.isSafeInteger(code)) {
-    return { ...body, type: "error", code, text, ...(code === 0 && { [answered]: true }) }
-  }
-  const problem = `code is ${JSON.stringify(code) ?? "missing"}, expected an integer`
-  return { ...body, type: "error", code: unknownCode, text: `${problem}: ${text}` }
-}
+const errorBodyOf = (body: Body, { code, problem, text }: Bodies.ReportedError): ErrorBody =>
+  code === undefined
+    ? { ...body, type: "error", code: unknownCode, text: `${problem}: ${text}` }
+    : { ...body, type: "error", code, text, ...(code === 0 && { [answered]: true }) }
 
 /** A code that no error has. */
 const unknownCode = -1

@@ -1,5 +1,6 @@
 /** Finds the messages that interventions name. */
-import type { Message } from "../../../src/protocol/Message.ts"
+import type { Observed } from "../../record/Trace.ts"
+import { decode } from "../../data/Bodies.ts"
 import { list } from "../../data/list.ts"
 import { isClient } from "../../record/isClient.ts"
 import type { Journal } from "../../record/Journal.ts"
@@ -8,7 +9,7 @@ import { type Intervention, isOfMessage, type OfMessage, printAll } from "./Inte
 /** Returns a function that finds the interventions for a message. Call it once for each, in the order of sending. */
 export const matcher = (
   interventions: ReadonlyArray<Intervention>
-): ((message: Message) => ReadonlyArray<OfMessage>) => {
+): ((message: Pick<Observed, "body" | "dest" | "src">) => ReadonlyArray<OfMessage>) => {
   const all = interventions.filter(isOfMessage)
   const chosen = Map.groupBy(all, ({ dest, nth, src, type }) => `${seriesOf(src, dest, type)} ${nth}`)
   // Reading a body of the journal parses it.
@@ -23,7 +24,7 @@ export const matcher = (
     const { dest, src } = message
     return all.length === 0 || isClient(src) || isClient(dest)
       ? []
-      : [...next(seriesOf(src, dest)), ...(hasTypes ? next(seriesOf(src, dest, message.body.type ?? "")) : [])]
+      : [...next(seriesOf(src, dest)), ...(hasTypes ? next(seriesOf(src, dest, decode(message.body).type)) : [])]
   }
 }
 
@@ -50,7 +51,7 @@ export const whyUnmet = (intervention: OfMessage, journal: Journal): string => {
   const onLink = between.filter((message) => message.src === src && message.dest === dest)
   const kinds = list(
     Array.from(
-      Map.groupBy(onLink.length > 0 ? onLink : between, ({ body }) => body.type),
+      Map.groupBy(onLink.length > 0 ? onLink : between, ({ body }) => decode(body).name),
       ([type, { length }]) => `${length} ${type}`
     )
   )

@@ -7,6 +7,7 @@
  */
 import { Effect } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import { decode } from "../../data/Bodies.ts"
 import { getOrInsert } from "../../data/MultiMap.ts"
 import type { JournalEntry } from "../../record/Journal.ts"
 import type { Network } from "../network/Network.ts"
@@ -46,8 +47,8 @@ export const watch = (network: Network, nodes: ReadonlyArray<NodeId>): Roles => 
     if (event === "send" && dest === primary && asked.delete(src)) {
       onReply.forEach((listener) => listener({ primary: dest, replier: src }))
     }
-    const body = src === primary ? undefined : message.body
-    if (body !== undefined && body.in_reply_to === undefined) {
+    const body = src === primary ? undefined : decode(message.body)
+    if (body !== undefined && body.inReplyTo === undefined) {
       const round = getOrInsert(rounds, `${src} ${body.type}`, () => ({
         sent: new Set<NodeId>(),
         received: new Set<NodeId>()

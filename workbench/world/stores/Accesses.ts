@@ -1,5 +1,6 @@
 /** The log of the key-value stores: their reads and successful writes in order, and which write replaced which. */
-import type { Body, Message } from "../../../src/protocol/Message.ts"
+import type { Message } from "../../../src/protocol/Message.ts"
+import { decode, type Raw } from "../../data/Bodies.ts"
 import { canonical } from "../../data/JsonValue.ts"
 
 /**
@@ -12,12 +13,15 @@ export interface Access {
   readonly last: number | undefined
 }
 
+type Request = Omit<Message, "body"> & { readonly body: Raw }
+
 export const makeLog = () => {
   const accesses: Array<Access> = []
   const lastWrites = new Map<string, number>()
-  const record = ({ body, dest, id = -1 }: Message, answer: Body, reply: number): void => {
-    if (body.type === "read" || answer.type === "write_ok" || answer.type === "cas_ok") {
-      const key = `${dest} ${canonical(body["key"] ?? null)}`
+  const record = ({ body: request, dest, id = -1 }: Request, answer: Raw, reply: number): void => {
+    const [body, { type: outcome }] = [decode(request), decode(answer)]
+    if (body.type === "read" || outcome === "write_ok" || outcome === "cas_ok") {
+      const key = `${dest} ${canonical(body.at("key") ?? null)}`
       const index = accesses.push({ request: id, reply, last: lastWrites.get(key) }) - 1
       if (body.type !== "read") {
         lastWrites.set(key, index)

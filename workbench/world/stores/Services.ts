@@ -6,11 +6,12 @@
  * without `msg_id` gets a reply whose `in_reply_to` is null. Only requests of unknown type differ: Maelstrom's
  * service throws an exception and never replies, whereas this service replies with an error. Both ignore a reply.
  */
-import { HashMap, Option, Predicate, type Random, Record, type Schema } from "effect"
+import { HashMap, Option, type Random, Record, type Schema } from "effect"
 import type { Body } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { KeyDoesNotExist, NotSupported, PreconditionFailed, toBody } from "../../../src/protocol/RpcError.ts"
 import { KeyValue, type ServiceName, services, Timestamp } from "../../../src/protocol/Services.ts"
+import { decode, type Raw } from "../../data/Bodies.ts"
 import * as Edn from "../../data/Edn.ts"
 import { canonical, same } from "../../data/JsonValue.ts"
 import type { Network } from "../network/Network.ts"
@@ -72,11 +73,13 @@ export const attach = (
  * Whether a message that a service does not know is a reply. The messages of a service have no id, so a node's reply to
  * one of them often lacks `in_reply_to`, or has null or 0 there.
  */
-export const isReply = ({ in_reply_to, type }: Body): boolean => Boolean(in_reply_to) || /^error$|_ok$/.test(type)
+export const isReply = (body: Raw): boolean => {
+  const { namesRequest, type } = decode(body)
+  return namesRequest || /^error$|_ok$/.test(type)
+}
 
-const notSupported = (name: ServiceName, body: Body, types: ReadonlyArray<string>): Answer => {
-  // A node may send anything, even a body without a type.
-  const requested = Predicate.hasProperty(body, "type") ? String(body.type) : "request without a type"
+const notSupported = (name: ServiceName, body: Raw, types: ReadonlyArray<string>): Answer => {
+  const requested = decode(body).type || "request without a type"
   return toBody(new NotSupported({ text: `${name} knows no ${requested}, only ${types.join(", ")}` }))
 }
 
