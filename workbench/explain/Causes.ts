@@ -6,6 +6,7 @@ import type { Call } from "../record/History.ts"
 import { arrival } from "../record/Replies.ts"
 import { bodyOf, isBetweenServers, isRequest } from "../record/Trace.ts"
 import { isOfMessage } from "../world/faults/Intervention.ts"
+import * as Backlog from "./Backlog.ts"
 import * as Candidates from "./Candidates.ts"
 import { endOf, index, type Reason, type Run, sentDuring, sentOf, type Setting } from "./IndexedRun.ts"
 import * as Proof from "./Proof.ts"
@@ -30,7 +31,7 @@ export const sizeOf = ({ operations }: Anomaly): number => operations.length || 
 
 /** Whether the anomalies of another run have the same cause. A lost update and a stale read are different bugs. */
 export const isKept = ({ cause }: Anomaly, alike: ReadonlyArray<Anomaly>, setting: Setting): boolean => {
-  if (cause?.kind !== "blind-write" && cause?.kind !== "overtaken-write" && cause?.kind !== "stale-read") {
+  if (cause === undefined || !["backlog", "blind-write", "overtaken-write", "stale-read"].includes(cause.kind)) {
     return true
   }
   const run = index(setting)
@@ -77,6 +78,7 @@ const searches: Record<Candidates.Search, Search> = {
   failedHandler: (run, _anomaly, { calls }) => failedHandler(run, calls),
   silentWriter: (run, _anomaly, { changing, isInTime }) =>
     changing.flatMap((write) => silence(run, run.nodeOf(write)) ?? []).find(({ messages }) => messages.every(isInTime)),
+  backlog: Backlog.find,
   staleRead: Stores.findStaleRead,
   overwrite: Stores.findOverwrite
 }

@@ -40,9 +40,12 @@ const shortened = (text: string): string =>
 /** The number of further anomalies of this kind, as a suffix. */
 export const more = ({ count }: Evidence): string => (count === 1 ? "" : ` (and ${count - 1} more of the kind)`)
 
-/** The steps as a table, and below them the facts and the first hint. */
+/** The steps as a table, and below them the facts and the hint, or else the general statement. */
 export const explained = ({ facts, hints, start, steps, title }: Explanation): Array<string> => {
-  const below = [...facts, ...hints.slice(0, 1).map((hint) => `Hint: ${hint}`)]
+  const below = [
+    ...facts,
+    ...hints.slice(0, 1).map((hint) => (hint.startsWith(Finding.inGeneral) ? hint : `Hint: ${hint}`))
+  ]
   return [
     `  ${title}:`,
     ...(start.length === 0

@@ -75,7 +75,8 @@ export interface Step extends Schema.Schema.Type<typeof Step> {}
  * - `decisive`: the index of the step to look at first.
  * - `leftOut`: the number of messages and faults up to the last step that no step shows.
  * - `facts`: sentences that hold whatever the messages between nodes mean.
- * - `hints`: advice for the author of the node, beginning with a question and ending with the usual solution.
+ * - `hints`: advice for the author of the node: at most one hint, which cites the steps that prove its premise, and at
+ *   most one statement that begins with "In general".
  */
 export const Explanation = Schema.Struct({
   title: Schema.String,

@@ -2,18 +2,19 @@
 import { decode } from "../data/Bodies.ts"
 import { list } from "../data/list.ts"
 import { isClient } from "../record/isClient.ts"
-import { isBetweenServers, type Traced } from "../record/Trace.ts"
+import type { Traced } from "../record/Trace.ts"
 import type { Run } from "./IndexedRun.ts"
 import type { Proof } from "./Proof.ts"
 import { eventsIn, ownEvents, type Row, type Subject } from "./Rows.ts"
 import { relayOf } from "./Stores.ts"
 import type { Trail } from "./Trails.ts"
 
-/** A sentence, and the index of the row that it points to. Most kinds are conditions of hints, see `Condition`. */
+/** A sentence, and the index of the row that it points to. A fact about writes has the `trail` of the first. */
 export interface Fact {
-  readonly kind: OfWrite | "repeated" | "overlap" | "interleaved" | "unanswered"
+  readonly kind: OfWrite | "repeated" | "overlap" | "unanswered"
   readonly text: string
   readonly row?: number | undefined
+  readonly trail?: Trail
 }
 
 type OfWrite = "lost" | "unsent" | "skipped" | "unaware" | "forgotten" | "arrived" | "reached"
@@ -31,9 +32,10 @@ export const find = (run: Run, { proof, repeated, trails }: Subject, rows: Reado
   )
   // Writes with the same fate share a sentence.
   const alike = Map.groupBy(telling, (trail) => knowledge(context, trail, "…")?.text)
-  const ofWrites = [...alike.values()].flatMap(
-    (some) => knowledge(context, some[0]!, steps(some.map(({ request }) => context.rowOf(request)))) ?? []
-  )
+  const ofWrites = [...alike.values()].flatMap((some) => {
+    const fact = knowledge(context, some[0]!, steps(some.map(({ request }) => context.rowOf(request))))
+    return fact === undefined ? [] : Object.assign(fact, { trail: some[0]! })
+  })
   const isStrong = ({ kind }: Fact) => Number(kind !== "reached" && kind !== "arrived")
   const asked = rows
     .flatMap(ownEvents)
@@ -201,34 +203,19 @@ const citation = ({ rowOf, rows }: Context, messages: ReadonlyArray<Traced>): st
   return cited.some((row) => row !== undefined) ? ` (${steps(cited)})` : ""
 }
 
-/**
- * Finds requests that arrived at a node before it had answered an earlier request. Such a request may just wait for its
- * turn. So the handlers are `interleaved` only if the second request was answered first, or if the node changed a
- * variable or sent a message in the instant in which that request arrived.
- */
-const overlaps = ({ rowOf, rows, run }: Context, asked: ReadonlyArray<Traced>): ReadonlyArray<Fact> =>
+/** Finds requests that arrived at a node before it had answered an earlier request. They may just wait for their turn. */
+const overlaps = ({ rowOf, run }: Context, asked: ReadonlyArray<Traced>): ReadonlyArray<Fact> =>
   asked.flatMap((second): Fact | [] => {
     const { message, receivedAt = 0 } = second
-    const endOf = (request: Traced) => run.trace.replyTo(request)?.position ?? Number.NaN
+    const isOpen = (request: Traced) => receivedAt < (run.trace.replyTo(request)?.position ?? Number.NaN)
     const first = asked.findLast(
-      (each) => each.message.dest === message.dest && each.receivedAt! < receivedAt && receivedAt < endOf(each)
+      (each) => each.message.dest === message.dest && each.receivedAt! < receivedAt && isOpen(each)
     )
     if (first === undefined) {
       return []
     }
-    const [arrived, next] = run.journal.slice(receivedAt, receivedAt + 2)
-    const isInterleaved =
-      endOf(second) < endOf(first) ||
-      Boolean(rows[rowOf(second)!]!.event.reaction?.changes.length) ||
-      (next?.message.src === message.dest &&
-        next.timeNanos === arrived!.timeNanos &&
-        isBetweenServers(next) &&
-        next.event === "send")
     const text = `${steps([rowOf(second)])} arrives before ${steps([rowOf(first)])} is answered`
-    return {
-      kind: isInterleaved ? "interleaved" : "overlap",
-      text: `Two requests overlap on ${message.dest}: ${text}.`
-    }
+    return { kind: "overlap", text: `Two requests overlap on ${message.dest}: ${text}.` }
   })
 
 const unanswered = ({ rowOf, run }: Context, asked: ReadonlyArray<Traced>): ReadonlyArray<Fact> =>
@@ -243,7 +230,7 @@ const unanswered = ({ rowOf, run }: Context, asked: ReadonlyArray<Traced>): Read
     })
 
 /** Names rows by their step numbers, as in `steps 3 and 6`. The indexes `undefined` and -1 mean a hidden row. */
-const steps = (indexes: ReadonlyArray<number | undefined>): string => {
+export const steps = (indexes: ReadonlyArray<number | undefined>): string => {
   const all = [...new Set(indexes)].map((at = -1) => at + 1)
   const numbers = all.filter((number) => number > 0).toSorted((left, right) => left - right)
   const named = numbers.length > 5 || all.includes(0) ? [...numbers.slice(0, 3), "others"] : numbers

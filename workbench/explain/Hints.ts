@@ -1,111 +1,246 @@
-/** Chooses the hints for the author of a node. A hint is given only if the run proves its condition. */
-import { decode } from "../data/Bodies.ts"
-import * as Cause from "../checkers/findings/Cause.ts"
-import type { Condition, Questions } from "../checkers/findings/Description.ts"
+/**
+ * Hints for the author of a node. A hint states its premise, cites the steps that prove it, and then asks a question.
+ * If those steps are not shown, there is no hint.
+ */
+import type { Cause } from "../checkers/findings/Cause.ts"
 import * as Finding from "../checkers/findings/Finding.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { isClient } from "../record/isClient.ts"
-import type { Traced } from "../record/Trace.ts"
+import { bodyOf, type Traced } from "../record/Trace.ts"
 import * as Candidates from "./Candidates.ts"
-import type { Fact } from "./Facts.ts"
+import { type Fact, steps } from "./Facts.ts"
 import type { Run } from "./IndexedRun.ts"
-import type { Proof } from "./Proof.ts"
+import { eventsIn, ownEvents, type Row, type Subject } from "./Rows.ts"
 import * as Suspects from "./Suspects.ts"
 
-/** Returns the hints for an anomaly whose conditions hold. `all` are all anomalies of the run. */
-export const find = (
-  run: Run,
-  anomaly: Anomaly,
-  all: ReadonlyArray<Anomaly>,
-  proof: Proof,
-  facts: ReadonlyArray<Fact>
-): ReadonlyArray<string> => {
-  const { cause, finding } = anomaly
-  const { calls = [], questions = {} } = Finding.description(anomaly)
-  const has = (kind: Fact["kind"]) => facts.some((fact) => fact.kind === kind)
-  const excess = Suspects.excess(run, anomaly)
-  const hasDisk = Object.values(run.disks ?? {}).some((crashes) => crashes.length > 0)
-  const isMissing = (excess < 0 || !run.workload.added) && proof.blamed.every(run.isFinal)
-  const [first, ...others] = proof.requests.map(({ message }) => message)
-  const holds: Record<Condition, boolean> = {
-    always: true,
-    lost: has("lost") && isMissing,
-    unsent: has("unsent") && isMissing,
-    skipped: has("skipped") && isMissing,
-    unaware: has("lost") || has("unsent") || has("skipped") || has("unaware"),
-    arrived: has("arrived"),
-    repeated: has("repeated"),
-    interleaved: has("interleaved") && others.every(({ dest }) => dest === first!.dest),
-    unanswered: has("unanswered") && run.periods.length === 0,
-    forgotten: has("forgotten") && !hasDisk,
-    unread: has("forgotten") && hasDisk,
-    apart: others.some(({ body, dest }) => dest !== first!.dest && decode(body).type === decode(first!.body).type),
-    cutOff: proof.requests.some((request) => wasCutOff(run, request)),
-    shortfall: excess < 0,
-    surplus: excess > 0,
-    rounded: Math.abs(Number(JSON.stringify(finding?.value))) > Number.MAX_SAFE_INTEGER,
-    rewound: proof.wrong.some((reply) => isRewound(run, reply)),
-    lowered:
-      (finding?.kind === "lost-commit" || finding?.kind === "nonmonotonic-commit") &&
-      wasLowered(run, proof, calls, finding),
-    ordered: !all.some(({ name }) => name === "duplicate" || name === "inconsistent-offsets"),
-    misplaced: finding?.kind === "garbage-record" && wasSent(run, finding.value)
+/** An anomaly with its rows, and the facts that are listed below them. */
+interface Explained extends Subject {
+  readonly run: Run
+  readonly anomaly: Anomaly
+  readonly rows: ReadonlyArray<Row>
+  readonly facts: ReadonlyArray<Fact>
+}
+
+/**
+ * The first hint whose premise the rows prove, followed by its usual solution if it has one. Without such a hint, the
+ * general statement about the kind of the anomaly.
+ */
+export const find = (explained: Explained): ReadonlyArray<string> => {
+  const { anomaly, rows } = explained
+  const hints = [ofCause(explained), ...Candidates.of(anomaly).hints.map((premise) => byPremise[premise](explained))]
+  for (const { inGeneral, proof, text } of hints.filter((hint) => hint !== undefined)) {
+    const indexes = proof.map((each) => (typeof each === "object" ? rowOf(rows, each) : (each ?? -1)))
+    if (indexes.length > 0 && !indexes.includes(-1)) {
+      const cite = (at?: number) => steps(at === undefined ? indexes : [indexes.at(at)])
+      return [text(cite), ...Finding.generalStatement({ ...(inGeneral && { inGeneral }) })]
+    }
   }
-  const fitting = Candidates.of(anomaly)
-    .hints.flatMap((name) => Object.entries(name === "own" ? questions : { [name]: general[name]! }))
-    .flatMap(([condition, hints]) => (holds[condition as Condition] ? [hints] : []))
-  return [cause ? Cause.questions(cause) : [], ...fitting].find(({ length }) => length > 0) ?? []
+  return Finding.generalStatement(Finding.description(anomaly))
 }
 
-/** The hints that anomalies of any workload can have, see `Candidates`. */
-export const general: Questions = {
-  unread: [
-    "What is on the disk at the moment of the crash, and does the node read all of it back when it starts?",
-    "Answer only after the file is synced, and for a new file also its folder. Append, or write a new file and rename it: a crash can destroy a file that is being rewritten."
-  ],
-  forgotten: [
-    "Where does a node find after a restart what it knew before?",
-    "Only what another node or a store has, or what is synced to the disk and read back, survives a crash."
-  ],
-  unanswered: ["On which path does the handler of that request end without a reply, or wait for ever?"],
-  interleaved: ["Another request can run while a handler waits. Does a handler use what it read before it waited?"]
+/**
+ * - `proof`: the messages, or the indexes of the rows, that prove the premise. Undefined stands for a missing one.
+ * - `text`: the hint. `cite` names the step of one element of `proof`, or else the steps of all.
+ * - `inGeneral`: the usual solution.
+ */
+interface Hint {
+  readonly proof: ReadonlyArray<Traced | number | undefined>
+  readonly text: (cite: (at?: number) => string) => string
+  readonly inGeneral?: string
 }
 
-/** Whether a message from or to a node was lost while that node handled a request. */
-const wasCutOff = ({ trace }: Run, request: Traced): boolean =>
-  trace.messages.some(
-    (each) =>
-      [each.message.src, each.message.dest].includes(request.message.dest) &&
-      each.position > (request.receivedAt ?? Infinity) &&
-      each.position < (trace.replyTo(request)?.position ?? Infinity) &&
-      trace.fateOf(each).kind === "lost"
-  )
+/** The index of the row that shows a message, or -1. A loose row does not show the messages that are folded into it. */
+const rowOf = (rows: ReadonlyArray<Row>, message: Traced): number =>
+  rows.findIndex((row) => (row.isLoose ? ownEvents(row) : eventsIn(row)).some(({ traced }) => traced === message))
+
+const ofCause = ({ anomaly: { cause }, cited }: Explained): Hint | undefined => {
+  const wording = cause && wordingOf(cause)
+  return wording && { ...wording, proof: cited }
+}
+
+const compareAndSet = "a node changes a key safely with compare-and-set, and reads it again if that fails."
+
+/** The hint for a cause. It cites the messages of the cause's `Reason`, of which the last is decisive. */
+const wordingOf = (cause: Cause): Omit<Hint, "proof"> | undefined => {
+  switch (cause.kind) {
+    case "stopped-timer":
+      return {
+        text: (cite) => `The timer sent nothing after the error of ${cite(-1)}. What does its loop do on that path?`,
+        inGeneral: "a background loop has to release its locks and begin its next round after an error too."
+      }
+    case "repeated-message":
+      return {
+        text: (cite) =>
+          `The message of ${cite(0)} is sent over and over. What makes a node send it again, and what should end that?`
+      }
+    case "repeated-in-vain":
+      return {
+        text: (cite) =>
+          `The message of ${cite(0)} is repeated although it cannot arrive. How long does the node wait between attempts?`,
+        inGeneral: "a node should wait some hundred milliseconds for an answer, and longer after each attempt."
+      }
+    case "slow-route":
+      return {
+        text: (cite) =>
+          2 * cause.transit < cause.took
+            ? `From ${cite(0)} to ${cite(-1)}, most of the time passed at nodes. How long does a node wait before it passes on a new value?`
+            : `From ${cite(0)} to ${cite(-1)}, most of the time passed in the network. To which nodes could a node send a value, so that it needs fewer hops?`
+      }
+    case "backlog":
+      return {
+        text: (cite) =>
+          `In ${cite()}, ${cause.last.node} was still storing old additions. Do the nodes store additions more slowly than ` +
+          "they acknowledge them? A longer --recovery tells whether any is lost."
+      }
+    case "stale-read":
+      return {
+        text: (cite) =>
+          `The value of ${cite(-1)} is older than the write of ${cite(0)}. What makes sure that the store answers with its latest value?`,
+        inGeneral:
+          "seq-kv shows a node everything up to that node's own last change. Writing the value that a key has already is no change, so write a new one each time, such as a growing number, and then read."
+      }
+    case "overtaken-write":
+      return {
+        text: (cite) =>
+          `The write of ${cite(-1)} was sent before that of ${cite(0)}, and arrived after it. What keeps a late write from replacing a newer value?`,
+        inGeneral: compareAndSet
+      }
+    case "blind-write":
+      return {
+        text: (cite) =>
+          `The write of ${cite(-1)} replaced that of ${cite(-2)}. What prevents a write from replacing a change that the writer has not read?`,
+        inGeneral: compareAndSet
+      }
+    default:
+      return undefined
+  }
+}
+
+const factOf = ({ facts }: Explained, kind: Fact["kind"]) => facts.find((fact) => fact.kind === kind)
+
+/** The fact of a write that never reached the answering node, if the anomaly can be due to a missing write. */
+const missing = (explained: Explained, kind: Fact["kind"]) => {
+  const { anomaly, proof, run } = explained
+  const isMissing = (!run.workload.added || Suspects.excess(run, anomaly) < 0) && proof.blamed.every(run.isFinal)
+  const { row, trail } = (isMissing ? factOf(explained, kind) : undefined) ?? {}
+  return trail && { ...trail, row, node: trail.answer.message.src }
+}
+
+const byPremise: Record<Candidates.Premise, (explained: Explained) => Hint | undefined> = {
+  forgotten: (explained) => {
+    const { row, trail } = factOf(explained, "forgotten") ?? {}
+    return {
+      proof: [trail?.request, row],
+      text: (cite) =>
+        `The restart of ${cite(1)} erased a node's memory of ${cite(0)}. What was stored elsewhere by the time of the crash, and does the node get all of it back?`,
+      inGeneral:
+        "data survives a crash only at another node, in a store, or in a file that was synced. A new file also needs a sync of its folder, and a crash can destroy a file that is being rewritten."
+    }
+  },
+  unanswered: (explained) => {
+    const { rows, run } = explained
+    const request = rows[factOf(explained, "unanswered")?.row ?? -1]?.event.traced
+    // A reply with a wrong id is not a missing reply.
+    const isSilent = !run.trace.messages.some(
+      (each) => each.message.dest === request?.message.src && each.position > request.position
+    )
+    return {
+      proof: isSilent && run.periods.length === 0 ? [request] : [],
+      text: (cite) =>
+        `No fault was in force, and the client of ${cite()} got nothing back. On which path does that handler end without a reply, or wait for ever?`
+    }
+  },
+  lost: (explained) => {
+    const write = missing(explained, "lost")
+    return (
+      write && {
+        proof: [write.request, write.row],
+        text: (cite) =>
+          `The message of ${cite(1)} was lost, and no later one brought the write of ${cite(0)} to ${write.node}. Until when does the sender keep trying?`
+      }
+    )
+  },
+  unsent: (explained) => {
+    const write = missing(explained, "unsent")
+    return (
+      write && {
+        proof: [write.request],
+        text: (cite) =>
+          `No message with the write of ${cite()} was sent to ${write.node}. Which message should bring it there, and when?`
+      }
+    )
+  },
+  skipped: (explained) => {
+    const write = missing(explained, "skipped")
+    return (
+      write && {
+        proof: [write.request, write.skipping],
+        text: (cite) =>
+          `In ${cite(1)}, ${write.node} is sent a later value, but never that of ${cite(0)}. What decides which values a node still has to send?`
+      }
+    )
+  },
+  arrived: (explained) => {
+    const { trail } = factOf(explained, "arrived") ?? {}
+    return (
+      trail && {
+        proof: [trail.informed.get(trail.answer.message.src)],
+        text: (cite) =>
+          `The value reached ${trail.answer.message.src} in ${cite()}. What does the handler do with it, and can anything remove it later?`
+      }
+    )
+  },
+  repeated: ({ repeated }) => ({
+    proof: repeated,
+    text: (cite) => `The request with the record arrived twice (${cite()}). Does the node append the record again?`
+  }),
+  rewound: ({ proof, run }) => ({
+    proof: [proof.wrong.find((reply) => isRewound(run, reply))],
+    text: (cite) =>
+      `The reply of ${cite()} begins before the offset that the client asked for. Where do the offsets of a reply come from?`
+  }),
+  lowered: (explained) => ({
+    proof: [loweringCommit(explained)],
+    text: (cite) =>
+      `The offset that is listed is the lower one, which a client committed in ${cite()}. Can a commit replace a greater offset?`
+  }),
+  rounded: ({ anomaly, proof }) => ({
+    proof: isRounded(JSON.stringify(anomaly.finding?.value)) ? proof.wrong : [],
+    text: (cite) =>
+      `The id of ${cite()} is above 2^53, and has only the precision of a double. Was it rounded on its way out?`,
+    inGeneral: "a string keeps every digit of an id, whereas Reply of Maelstrom's Go library rounds large numbers."
+  })
+}
 
 /** Whether the reply to a poll begins before the offset that was asked for. */
 const isRewound = ({ trace }: Run, reply: Traced): boolean => {
-  const [asked, answer] = [decode(trace.requestOf(reply)?.message.body ?? {}), decode(reply.message.body)]
+  const [asked, answer] = [bodyOf(trace.requestOf(reply) ?? reply), bodyOf(reply)]
   return Object.keys(asked.at("offsets") ?? {}).some(
     (key) => (answer.integerAt("msgs", key, 0, 0) ?? Infinity) < (asked.integerAt("offsets", key) ?? -Infinity)
   )
 }
 
-/** Whether a client's commit of the offset that is listed can have taken effect after a commit of the greater one. */
-const wasLowered = (
-  { trace }: Run,
-  { isInTime }: Proof,
-  ofCommits: ReadonlyArray<string>,
-  { committed, key, listed }: { key: string; committed: string; listed?: string | undefined }
-): boolean => {
+/** A client's commit of the offset that is listed, which can have taken effect after a commit of the greater offset. */
+const loweringCommit = ({ anomaly, proof, run: { trace } }: Explained): Traced | undefined => {
+  const { finding } = anomaly
+  if (finding?.kind !== "lost-commit" && finding?.kind !== "nonmonotonic-commit") {
+    return undefined
+  }
   const commitsOf = (offset: string | undefined) =>
     trace.messages.filter(
-      ({ message: { body, src } }) =>
-        isClient(src) &&
-        ofCommits.includes(decode(body).type) &&
-        `${JSON.stringify(decode(body).at("offsets", key))}` === offset
+      (each) =>
+        isClient(each.message.src) &&
+        bodyOf(each).type === "commit_offsets" &&
+        `${JSON.stringify(bodyOf(each).at("offsets", finding.key))}` === offset
     )
-  const since = commitsOf(committed)[0]?.position ?? Infinity
-  return commitsOf(listed).some((each) => isInTime(each) && since < (trace.replyTo(each)?.position ?? Infinity))
+  const since = commitsOf(finding.committed)[0]?.position ?? Infinity
+  return commitsOf(finding.listed).find(
+    (each) => proof.isInTime(each) && since < (trace.replyTo(each)?.position ?? Infinity)
+  )
 }
 
-const wasSent = ({ calls, workload }: Run, value: unknown): boolean =>
-  calls.some(({ invocation }) => workload.written?.(invocation).some((each) => each.value === value))
+/** Whether a JSON text is an integer above 2^53 in one of the two forms in which programs print a double. */
+const isRounded = (json: string): boolean =>
+  /^-?\d{16,21}$/.test(json) &&
+  !Number.isSafeInteger(Number(json)) &&
+  [String(Number(json)), String(BigInt(Number(json)))].includes(json)

@@ -195,7 +195,7 @@ export const isIdleWrite = (run: Run, request: Traced): boolean => {
  * A read or a successful write. `value` is undefined if the key did not exist. `last` is the previous write, and `next`
  * the same node's next access to the key.
  */
-interface Access {
+export interface Access {
   readonly asked: Traced
   readonly answer: Traced
   readonly type: string
@@ -206,7 +206,8 @@ interface Access {
   next?: Access
 }
 
-const accessesOf = Function.memoize((run: Run): ReadonlyArray<Access> => {
+/** The reads and the successful writes of all stores, in the order in which they were executed. */
+export const accessesOf = Function.memoize((run: Run): ReadonlyArray<Access> => {
   const { byId } = run.trace
   const all: Array<Access> = []
   const latest = new Map<string, Access>()

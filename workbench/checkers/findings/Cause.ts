@@ -1,6 +1,6 @@
 /**
- * Causes: what the records of the network and the stores prove about an anomaly, with the sentence and hints for each
- * kind. Times are nanoseconds of the history's time, and values of stores are JSON text.
+ * Causes: what the records of the network and the stores prove about an anomaly, with the sentence for each kind.
+ * Times are nanoseconds of the history's time, and values of stores are JSON text.
  */
 import type { Body } from "../../../src/protocol/Message.ts"
 import { decode } from "../../data/Bodies.ts"
@@ -20,6 +20,9 @@ type Write = Moment & { value: string; sent: number }
 /** The write `newer` replaced or hid the value of `older`. */
 type Replacement = Place & { older: Write; newer: Write }
 
+/** With its `last` write, a node had `stored` only a part of the sum that it had `acknowledged`. */
+type Backlog = Place & { last: Write; stored: number; acknowledged: number }
+
 /** `share` percent of `of` messages had the same body. They answered `asked`, or were sent again after `returned`. */
 type Repetition = Sent & Record<"share" | "of", number> & Partial<{ asked: Body; returned: Sent }> & Senders
 type Senders = { senders: ReadonlyArray<string>; isOneLink: boolean }
@@ -33,15 +36,10 @@ const response = (returned: Body, sent: Body): string =>
 
 const ofType = (type: string): string => (type === "" ? "have no type" : `are of the type ${type}`)
 
-const compareAndSet = [
-  "What prevents a write to the store from replacing a change that the writer has not read?",
-  "Change the key with compare-and-set, and read it again if that fails."
-]
-
 /** `next` is the first message that the node received after it had sent its last one before the open request. */
 type Silence = Sent & { since: number | null; open: number; faults: "always" | "later" | "none"; next?: Sent }
 
-/** For each kind of cause its sentence, without the full stop. In a list, hints for the node's author follow it. */
+/** For each kind of cause its sentence, without the full stop. */
 const causes = {
   "late-reply": ({ body, dest, src, took, waited }: Sent & { took: number; waited: number }) =>
     `${dest} answered ${quote(body)} from ${src} only after ${seconds(took)}, and clients wait for ${seconds(waited)}`,
@@ -55,65 +53,46 @@ const causes = {
     { always: "", later: ", when no fault was in force", none: ", with no fault in force" }[facts.faults] +
     `. The first of ${facts.open} requests that it left open is ${quote(facts.body)} from ${facts.src}` +
     (facts.next ? `. It had sent nothing since it received ${quote(facts.next.body)} from ${facts.next.src}` : ""),
-  "stopped-timer": ({ at, body, dest, error, rest, src }: Sent & { error: Body; at: number; rest: number }) => [
+  "stopped-timer": ({ at, body, dest, error, rest, src }: Sent & { error: Body; at: number; rest: number }) =>
     `The timer of ${src} never sent anything again after an error: at ${seconds(at)}, ${dest} answered its ${quote(body)} ` +
-      `with ${quote(error)}. In the remaining ${seconds(rest)}, ${src} at most reacted to messages`,
-    "What does the background loop do after that error? On that path too, it has to release its locks and begin its next round."
-  ],
-  "repeated-message": ({ asked, body, dest, isOneLink, of, returned, senders, share, src }: Repetition) => [
+    `with ${quote(error)}. In the remaining ${seconds(rest)}, ${src} at most reacted to messages`,
+  "repeated-message": ({ asked, body, dest, isOneLink, of, returned, senders, share, src }: Repetition) =>
     `${share} % of the last ${of} messages between servers were the same: ` +
-      `${isOneLink ? `${src} sent ${dest === src ? "itself" : dest}` : `${list(senders)} sent`} ${quote(body)}` +
-      (asked ? `, one of them in reply to ${quote(asked)}` : "") +
-      (returned ? `. ${returned.src} ${response(returned.body, body)}` : "") +
-      // On several links, the next copy may be one that a node passes on, whatever the answer was.
-      (returned && isOneLink ? `, and ${returned.dest} sent it again` : ""),
-    "What does a node do with the answer, or with a message that it has had before? It must not send the same again at once."
-  ],
-  "repeated-in-vain": ({ body, count, dest, fault, src }: Sent & { count: number; fault: string }) => [
+    `${isOneLink ? `${src} sent ${dest === src ? "itself" : dest}` : `${list(senders)} sent`} ${quote(body)}` +
+    (asked ? `, one of them in reply to ${quote(asked)}` : "") +
+    (returned ? `. ${returned.src} ${response(returned.body, body)}` : "") +
+    // On several links, the next copy may be one that a node passes on, whatever the answer was.
+    (returned && isOneLink ? `, and ${returned.dest} sent it again` : ""),
+  "repeated-in-vain": ({ body, count, dest, fault, src }: Sent & { count: number; fault: string }) =>
     `${src} sent ${dest} ${quote(body)} at least ${count} times, and none of these arrived: ${fault}`,
-    "How long does a node wait before it repeats a message to a node that it cannot reach?",
-    "Wait for an answer for some hundred milliseconds, and longer after each attempt."
-  ],
   "distinct-messages": ({ body, dest, src }: Sent) =>
     `Hardly any of them repeat; the last that arrived was ${quote(body)} from ${src} to ${dest}`,
-  "common-messages": (facts: Sent & Record<"share" | "replies" | "repeated", number>) => [
+  "common-messages": (facts: Sent & Record<"share" | "replies" | "repeated", number>) =>
     `Of the messages between servers, ${facts.share} % ${ofType(decode(facts.body).type)}, such as ${quote(facts.body)} from ${facts.src} to ${facts.dest}` +
-      (facts.replies > 0 ? `. ${facts.replies} % are replies` : "") +
-      (facts.repeated > 0 ? `. ${facts.repeated} % repeat a message that had already arrived` : ""),
-    facts.repeated >= 25
-      ? "Does a node send a message even if it has nothing new for the receiver?"
-      : "Along which links would a value reach every node exactly once? Could one message carry many values?"
-  ],
-  "slow-route": (facts: Omit<Sent, "body"> & Record<"hops" | "took" | "transit", number> & { value: unknown }) => [
+    (facts.replies > 0 ? `. ${facts.replies} % are replies` : "") +
+    (facts.repeated > 0 ? `. ${facts.repeated} % repeat a message that had already arrived` : ""),
+  "slow-route": (facts: Omit<Sent, "body"> & Record<"hops" | "took" | "transit", number> & { value: unknown }) =>
     `For example, after ${facts.src} had got ${canonical(facts.value)}, the fastest chain of messages to ${facts.dest} ` +
-      `took ${seconds(facts.took)} and ${facts.hops} hop${facts.hops === 1 ? "" : "s"}` +
-      (facts.took - facts.transit < 1e6
-        ? ""
-        : `, and waited at nodes for ${seconds(facts.took - facts.transit)} of that`) +
-      ". The measured latency can be lower, because it ends at the last read that lacked the value",
-    2 * facts.transit < facts.took
-      ? "Most of that time passed at nodes. How long does a node wait before it passes on a new value?"
-      : "Every hop takes time. To which nodes could a node send a value, so that it needs fewer hops?"
-  ],
-  "stale-read": ({ key, newer, node, store, value }: Place & { node: string; value: string; newer: Write }) => [
+    `took ${seconds(facts.took)} and ${facts.hops} hop${facts.hops === 1 ? "" : "s"}` +
+    (facts.took - facts.transit < 1e6
+      ? ""
+      : `, and waited at nodes for ${seconds(facts.took - facts.transit)} of that`) +
+    ". The measured latency can be lower, because it ends at the last read that lacked the value",
+  backlog: ({ acknowledged, key, last, store, stored }: Backlog) =>
+    `${last.node} was still changing ${key} in ${store} at ${seconds(last.at)}, after the last addition. By the final ` +
+    `read, it had stored only ${stored} of the ${acknowledged} that it had acknowledged`,
+  "stale-read": ({ key, newer, node, store, value }: Place & { node: string; value: string; newer: Write }) =>
     `${store} answered ${node} ${value === "none" ? `that ${key} does not exist` : `with an old value of ${key}, ${brief(value)}`}: ${newer.node} had ` +
-      `changed it to ${brief(newer.value)} at ${seconds(newer.at)}. That store may return old values`,
-    "What makes sure that the store answers with its latest value?",
-    "seq-kv shows a node everything up to the last change that the node made itself. Writing the value that a key has already is no change. So write another one each time, such as a growing number, and then read."
-  ],
-  "overtaken-write": ({ key, newer, older, store }: Replacement) => [
+    `changed it to ${brief(newer.value)} at ${seconds(newer.at)}. That store may return old values`,
+  "overtaken-write": ({ key, newer, older, store }: Replacement) =>
     `An older write undid a newer one: ${older.node} wrote ${key} = ${brief(older.value)} at ${seconds(older.sent)}, and ` +
-      `${store} received it only at ${seconds(older.at)}, after ${key} = ${brief(newer.value)}, which ${newer.node} wrote at ${seconds(newer.sent)}`,
-    ...compareAndSet
-  ],
-  "blind-write": ({ key, newer, older, read, store }: Replacement & { read?: string }) => [
+    `${store} received it only at ${seconds(older.at)}, after ${key} = ${brief(newer.value)}, which ${newer.node} wrote at ${seconds(newer.sent)}`,
+  "blind-write": ({ key, newer, older, read, store }: Replacement & { read?: string }) =>
     `At ${seconds(newer.at)} ${newer.node} wrote ${key} = ${brief(newer.value)} to ${store} over the ${brief(older.value)} ` +
-      `that ${newer.node === older.node ? "it" : older.node} had written at ${seconds(older.at)}` +
-      (read === undefined
-        ? ""
-        : `. When ${newer.node} had last read that key, it got ${read === "none" ? "no value" : brief(read)}`),
-    ...compareAndSet
-  ]
+    `that ${newer.node === older.node ? "it" : older.node} had written at ${seconds(older.at)}` +
+    (read === undefined
+      ? ""
+      : `. When ${newer.node} had last read that key, it got ${read === "none" ? "no value" : brief(read)}`)
 }
 
 type Causes = typeof causes
@@ -123,13 +102,8 @@ export type Proved = { [Kind in keyof Causes]: Readonly<{ kind: Kind } & Paramet
 
 export type Cause = Proved | StoredCause
 
-const words = (cause: Cause): ReadonlyArray<string> =>
-  Object.hasOwn(causes, cause.kind) ? [causes[cause.kind as keyof Causes](cause as never)].flat() : []
-
-export const sentence = (cause: Proved): string => `${words(cause)[0]}.`
+export const sentence = (cause: Proved): string => `${causes[cause.kind](cause as never)}.`
 
 /** The sentence for something that happened, but has not been shown to be the cause. */
 export const observation = (cause: Proved): string =>
   `${sentence(cause)} The run does not show that the failure depends on this.`
-
-export const questions = (cause: Cause): ReadonlyArray<string> => words(cause).slice(1)

@@ -127,10 +127,12 @@ export const explanation = ({ cause, finding, message }: Anomaly): string | unde
 /** A caption for the wrong reply. */
 export const remark = ({ finding }: Anomaly): string | undefined => finding && described(finding).remark?.(finding)
 
-/** Hints for the author of the node, from a question to the usual solution. Only steps can prove a condition. */
-export const questions = (
-  evidence: Anomaly & { readonly explanation?: { readonly hints: ReadonlyArray<string> } }
-): ReadonlyArray<string> => evidence.explanation?.hints ?? description(evidence).questions?.always ?? []
+/** The beginning of a statement that claims nothing about a run. */
+export const inGeneral = "In general, "
+
+/** What is known about all anomalies of a kind, as a list of at most one statement. */
+export const generalStatement = (kind: Pick<Description, "inGeneral">): ReadonlyArray<string> =>
+  kind.inGeneral === undefined ? [] : [inGeneral + kind.inGeneral]
 
 /** The property that a valid run has shown, chosen by its operations. `shown` is part of a sentence. */
 export const passed = (operations: ReadonlySet<string>): { readonly headline: string; readonly shown: string } => {

@@ -2,7 +2,7 @@
 import type { IntegerRanges } from "../../data/IntegerRanges.ts"
 import { canonical } from "../../data/JsonValue.ts"
 import { list } from "../../data/list.ts"
-import { type Citations, type Descriptions, spreading } from "./Description.ts"
+import { type Citations, type Descriptions } from "./Description.ts"
 
 type Total = { node: string; returned: unknown }
 
@@ -32,11 +32,8 @@ export const counter = {
     sentence: (facts: Total & Failed & { expected: IntegerRanges }, cite) =>
       `The final read of ${facts.node} returned ${canonical(facts.returned)}, expected ${ranges(facts)}${withFailed(facts, cite)}`,
     remark: (facts: { expected: IntegerRanges }) => `Expected ${ranges(facts)}.`,
-    questions: {
-      ...spreading,
-      shortfall: ["Where on its way to the node that answered can an addition be dropped or overwritten?"],
-      surplus: ["Which message or retry can make an addition count twice?"]
-    }
+    inGeneral:
+      "a total is right only if every acknowledged addition reaches the answering node before the final read, and counts there exactly once."
   },
   "impossible-read": {
     headline: "No additions make that total.",

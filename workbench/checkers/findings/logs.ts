@@ -1,6 +1,6 @@
 /** Anomalies of append-only logs. Offsets are decimal strings, because they may exceed 2^53. */
 import { canonical, kind } from "../../data/JsonValue.ts"
-import { type Citations, type Descriptions, spreading } from "./Description.ts"
+import { type Citations, type Descriptions } from "./Description.ts"
 import { list } from "../../data/list.ts"
 
 type Log = { key: string }
@@ -29,19 +29,11 @@ const placed = (value: unknown, offset: string | undefined): string =>
 const polled = (facts: OneRecord & Client, { by }: Citations): string =>
   `A poll${by(facts.process)} returned ${canonical(facts.value)} from ${log(facts)}`
 
-const repeated = ["What does a node do when a message with a record is repeated? Does it append the record again?"]
-
-const rewound = ["From which offset did the client poll, and which offset does the first record of the reply have?"]
-
 const skip = {
   headline: "A record was passed over.",
   remark: ({ offsets }: Skip) => `It skips offset ${list(offsets)}.`,
-  questions: {
-    ordered: [
-      "Did the node leave the skipped record out, or did it get that record only after a later one?",
-      "Clients continue after the last offset that they got. So a poll may return a record only if the node has all records before it."
-    ]
-  }
+  inGeneral:
+    "clients continue after the last offset that they got. So a poll may return a record only if it leaves out no earlier record, not even one that is still on its way."
 }
 
 /** Maelstrom also reports a skip if a record has several offsets, though the client may have missed nothing. */
@@ -51,7 +43,6 @@ const skipWithin = (f: string) => ({
   headline: (facts: SkipWithin) => (facts.hasSeveralOffsets ? "One record, several offsets." : skip.headline),
   remark: (facts: SkipWithin) =>
     facts.hasSeveralOffsets ? `${canonical(facts.to)} has several offsets.` : skip.remark(facts),
-  questions: { repeated, ...skip.questions },
   meaning: `The records of one ${f} leave out a record of the log.`,
   sentence: (facts: SkipWithin, { by }: Citations) =>
     `One ${f}${by(facts.process)} went from record ${canonical(facts.from)} straight to record ${canonical(facts.to)} of ` +
@@ -64,7 +55,6 @@ const backWithin = (f: string) => ({
   headline: ({ isRepeated }: { isRepeated: boolean }) =>
     isRepeated ? "A record appears twice." : "The order has changed.",
   meaning: `The records of one ${f} are not in the order of the log.`,
-  questions: { repeated },
   sentence: (facts: Step & { isRepeated: boolean }, { by }: Citations) =>
     `One ${f}${by(facts.process)} ` +
     (facts.isRepeated
@@ -74,19 +64,11 @@ const backWithin = (f: string) => ({
 
 const ofCommits = ["commit_offsets", "list_committed_offsets"]
 
-const keepGreatest =
-  "Keep the greatest offset of each log in one place that every read asks, such as one node or lin-kv."
-
 const lostCommit = {
   headline: "A commit is forgotten.",
   remark: ({ committed }: Commit) => `Offset ${committed} was committed.`,
-  questions: {
-    lowered: [
-      "Does the node that is asked later know the offset that a client committed, even if a lower one was committed since?",
-      keepGreatest
-    ],
-    always: ["Does the node that is asked later know the offset that a client committed?", keepGreatest]
-  },
+  inGeneral:
+    "a committed offset must never go back. Every node has to find the greatest offset that was committed, for example at one node or in lin-kv.",
   calls: ofCommits
 }
 
@@ -96,13 +78,8 @@ export const logs = {
     meaning: "One offset of a log holds different records.",
     sentence: (facts: Records & { offset: string }) =>
       `Offset ${facts.offset} of ${log(facts)} was given to several records: ${some(facts)}`,
-    questions: {
-      rewound,
-      apart: [
-        "Which node assigns the offsets of a log? Could two nodes, or two requests at one node, assign the same one?",
-        "Let one node assign all offsets of a log, or take each from a store with compare-and-set."
-      ]
-    },
+    inGeneral:
+      "each offset has to be taken in one atomic step, at one node or by a compare-and-set, and polls have to return its record with that offset.",
     // Once two sends have got the same offset, no poll of that log can be right.
     leads: (proof) => proof.every(({ f }) => f === "send"),
     blames: "all"
@@ -113,7 +90,8 @@ export const logs = {
     sentence: (facts: OneRecord & { offsets: ReadonlyArray<string>; sent?: string | undefined }) =>
       `Record ${canonical(facts.value)} of ${log(facts)} has the offsets ${facts.offsets.join(", ")}` +
       (facts.sent === undefined ? "" : `: its send returned ${facts.sent}`),
-    questions: { repeated, rewound },
+    inGeneral:
+      "a record has to be appended once, however many messages carry it, and every reply has to give it the same offset.",
     blames: "all"
   },
   "int-poll-skip": skipWithin("poll"),
@@ -142,8 +120,7 @@ export const logs = {
     meaning: "A poll returns records that the client's previous poll had returned.",
     sentence: (facts: Step & { offsets?: ReadonlyArray<string> | undefined }, { by }) =>
       `After a poll of ${log(facts)} up to ${placed(facts.from, facts.offsets?.[0])}, the next${by(facts.process)} ` +
-      `began with ${placed(facts.to, facts.offsets?.[1])}`,
-    questions: { rewound }
+      `began with ${placed(facts.to, facts.offsets?.[1])}`
   },
   "rewound-poll": {
     name: "nonmonotonic-poll",
@@ -175,16 +152,14 @@ export const logs = {
       (facts.alike === undefined
         ? ""
         : `; ${canonical(facts.alike)} was sent: ${kind(facts.value)} for ${kind(facts.alike)}`),
-    questions: { misplaced: ["A client polls one log. Does the reply contain records of another log?"] }
+    inGeneral: "a poll may return only the records that were sent to that log, unchanged."
   },
   "aborted-record": {
     name: "G1a",
     headline: "That was never written.",
     meaning: "A poll returned a record whose send had failed.",
     sentence: (facts: OneRecord & Client, cite) => `${polled(facts, cite)}, whose send failed`,
-    questions: {
-      always: ["A client was told that its send failed. Can the node append a record and still answer with an error?"]
-    }
+    inGeneral: "a definite error promises that the record was not appended, and never will be."
   },
   "future-record": {
     name: "G1c-realtime",
@@ -204,7 +179,7 @@ export const logs = {
     meaning: "A record was acknowledged and never polled, though later records of its log were.",
     sentence: (facts: OneRecord) =>
       `Record ${canonical(facts.value)} was sent to ${log(facts)} and never polled, though later records of that log were`,
-    questions: { ordered: skip.questions.ordered }
+    inGeneral: skip.inGeneral
   },
   unseen: {
     headline: "A record was never seen.",
@@ -221,10 +196,7 @@ export const logs = {
     sentence: (facts: Records & Client & { node: string }, { at }) =>
       `In the end ${facts.node} did not show ${some(facts)} of ${log(facts)}: process ${facts.process} polled from ` +
       `the beginning until it got nothing${at(facts.entry)}`,
-    questions: {
-      lost: spreading.lost!,
-      unaware: ["Where does a node look for the records of a log, and do all records get there?"]
-    }
+    inGeneral: "every node has to return all acknowledged records in the end, whichever node received them."
   },
   "phantom-commit": {
     headline: "No client committed that.",

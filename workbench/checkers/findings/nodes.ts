@@ -58,19 +58,14 @@ export const nodes = {
       `${facts.count} of ${facts.of} operations did not succeed, where ` +
       (facts.goal === "total" ? "all should" : `a fraction of ${facts.goal} should`) +
       (facts.hasCrashes ? ". Requests fail while their node is down: --availability 0 accepts that" : ""),
-    questions: {
-      cutOff: [
-        "What does a node wait for before it answers, and could it answer without that?",
-        "A node that needs a majority, or a store, fails while it cannot reach them. Where the task allows it, answer first and replicate later."
-      ]
-    }
+    inGeneral:
+      "a request fails if its node is down, answers with an error, or waits too long, for example for a server that it cannot reach."
   },
   "malformed-reply": {
     headline: "The client cannot read the answer.",
     meaning: "A reply lacks a field, or a field has the wrong type. Maelstrom counts the outcome as unknown.",
     sentence: ({ f, node, problem }: { node: string; f: string; problem?: string | undefined }) =>
       `A reply of ${node} to ${f} is malformed${colon(problem)}`,
-    questions: { always: ["How does the answer differ from the example of that request?"] },
     isRoot: true
   },
   refused: {
@@ -116,9 +111,8 @@ export const nodes = {
         ...races.slice(0, maxRaces).map(raceLine),
         ...(races.length > maxRaces ? [`and ${races.length - maxRaces} more`] : [])
       ].join(";\n      "),
-    questions: {
-      always: ["Which lock do both lines hold? A map or slice that leaves the lock has to be copied first."]
-    }
+    inGeneral:
+      "threads may share memory only under a common lock. A map or slice that leaves the lock has to be copied first."
   },
   "endless-messages": {
     headline: "The nodes never stop sending.",
@@ -144,7 +138,7 @@ export const nodes = {
     sentence: ({ content, count, dest, src }: { src: string; dest: string; content: string; count: number }) =>
       `${src} sent ${dest} the same message ${count} times, each time just after it had received a copy, and still did ` +
       `so in the last second before the final reads: ${content}`,
-    questions: { always: ["Does a node forward a value that it already knows?"] }
+    inGeneral: "forwarding ends only if a node passes on nothing that it has passed on before."
   },
   "refused-forever": {
     name: "endless-messages",
@@ -158,7 +152,9 @@ export const nodes = {
     headline: "Too many messages.",
     meaning: "The nodes sent more messages for each request of a client than the challenge allows.",
     sentence: ({ limit, measured }: { measured: number; limit: number }) =>
-      `The nodes sent ${measured.toFixed(1)} messages for each request (limit: ${limit})`
+      `The nodes sent ${measured.toFixed(1)} messages for each request (limit: ${limit})`,
+    inGeneral:
+      "nodes need fewer messages if they send each value to each node once, and if one message carries many values."
   },
   "too-slow": {
     headline: "Too late.",
@@ -175,11 +171,7 @@ export const nodes = {
     meaning: "A node ended or broke the protocol after the test had crashed and restarted it. The test is stopped.",
     sentence: ({ node, problem }: { node: string; problem: string }) =>
       `${node} ${problem}. The test had crashed and restarted it`,
-    questions: {
-      always: [
-        "What does the node find on its disk after a crash? The last write may be missing, or have only its beginning."
-      ]
-    }
+    inGeneral: "a restarted node has an empty memory, and may find the last write to a file missing or torn."
   },
   "wrong-echo": {
     headline: "That was another word.",
@@ -191,7 +183,7 @@ export const nodes = {
         : "echo" in facts.reply
           ? canonical(facts.reply.echo)
           : "no echo"),
-    questions: { always: ["The request has a field “echo”. Where does the answer take its text from?"] }
+    inGeneral: "a reply has to repeat the field “echo” of its request."
   },
   unanswered: {
     headline: "A request was never answered.",
@@ -210,15 +202,8 @@ export const nodes = {
     meaning: "The cluster returned the same id more than once.",
     sentence: ({ count, nodes, value }: { value: unknown; count: number; nodes: ReadonlyArray<string> }) =>
       `The id ${canonical(value)} was given out ${count} times; it came from ${nodes.join(", ")}`,
-    questions: {
-      rounded: [
-        "The id is above 2^53. Was it rounded on its way out, as Reply of Maelstrom's Go library rounds numbers? A string keeps every digit."
-      ],
-      always: [
-        "What makes an id different from those of the other nodes, and from those that the same node gave out before?",
-        "Put the name of the node in front of a number that it never uses twice, and remember after a restart where it was."
-      ]
-    },
+    inGeneral:
+      "an id has to differ from the ids of other nodes, and from all that its own node gave out, even in the same instant or before a restart.",
     blames: "all"
   },
   "null-id": {

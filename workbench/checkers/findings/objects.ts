@@ -87,12 +87,8 @@ const nonlinearizable = {
   name: "nonlinearizable",
   headline: "One answer fits nowhere.",
   meaning: "No order of the operations agrees with real time and explains every result.",
-  questions: {
-    unaware: [
-      "Could the answer be older than a write that was acknowledged before the request?",
-      "Let one node answer all requests for a key, or let a majority confirm each answer."
-    ]
-  }
+  inGeneral:
+    "each answer has to reflect every write that was acknowledged before its request, whichever node received that write."
 }
 
 const undecided = {

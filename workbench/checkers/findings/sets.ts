@@ -1,6 +1,6 @@
 /** Anomalies of growing sets. */
 import { canonical, kind } from "../../data/JsonValue.ts"
-import { type Descriptions, spreading } from "./Description.ts"
+import type { Descriptions } from "./Description.ts"
 
 type Read = { node: string; value: unknown }
 
@@ -11,10 +11,7 @@ type Read = { node: string; value: unknown }
  */
 type Lost = Read & { known: number; wasAcknowledged: boolean; began: number; alike: unknown }
 
-const questions = {
-  ...spreading,
-  arrived: ["What does the handler do with the value when it arrives, and can anything remove it later?"]
-}
+const inGeneral = "a read lacks a value if no message brought it to the node, or if the node did not keep or return it."
 
 export const sets = {
   lost: {
@@ -27,7 +24,7 @@ export const sets = {
         ? "does not contain it"
         : `has ${canonical(alike)} for it: ${kind(alike)} for ${kind(value)}`),
     remark: ({ value }: Lost) => `${canonical(value)} is missing.`,
-    questions
+    inGeneral
   },
   "never-read": {
     headline: "Nothing was tested.",
@@ -39,13 +36,13 @@ export const sets = {
     headline: "One number, twice.",
     meaning: "One read contains a value twice.",
     sentence: ({ node, value }: Read) => `A read of ${node} holds ${canonical(value)} more than once`,
-    questions: { always: ["Does the node add a value that it has already?"] }
+    inGeneral: "a node can receive a value several times, and has to return it once."
   },
   phantom: {
     headline: "No client sent that.",
     meaning: "A read contains a value that no client had sent by then.",
     sentence: ({ node, value }: Read) => `A read of ${node} holds ${canonical(value)}, which no client had sent`,
-    questions: { always: ["What does the node add to the list besides the values of clients?"] },
+    inGeneral: "a read may contain only the values that clients sent, and nothing else from their messages.",
     isRoot: true
   },
   "wrong-type": {
@@ -53,7 +50,8 @@ export const sets = {
     meaning: "A read contains a value in another JSON type than it was sent in, such as a string for a number.",
     sentence: ({ node, sent, value }: Read & { sent: unknown }) =>
       `A read of ${node} holds ${canonical(value)}, which was sent as ${canonical(sent)}: ${kind(value)} for ${kind(sent)}`,
-    questions: { always: ["Where does a number become a text? The keys of an object are always texts."] },
+    inGeneral:
+      "a value has to keep its JSON type in every message and variable. The keys of an object are always strings.",
     isRoot: true
   },
   forgotten: {
@@ -70,6 +68,6 @@ export const sets = {
     sentence: ({ holder, node, value }: Read & { holder: string; entry: number }) =>
       `The final read of ${node} lacks ${canonical(value)}, which the final read of ${holder} holds`,
     remark: ({ value }: Read) => `${canonical(value)} is missing.`,
-    questions
+    inGeneral
   }
 } satisfies Descriptions

@@ -1,7 +1,7 @@
 /** Anomalies of transactions over registers or lists. In their facts, transaction 1 is shown as T1. */
 import { canonical, label } from "../../data/JsonValue.ts"
 import { list } from "../../data/list.ts"
-import { type Citations, type Common, type Descriptions, spreading } from "./Description.ts"
+import { type Citations, type Common, type Descriptions } from "./Description.ts"
 
 /** A value of a register, or the last element of a list. It is null before the first write. */
 export type Version = { over: "registers" | "lists"; key: unknown; value: unknown }
@@ -81,24 +81,12 @@ const witness = ({ next, shownBy, value }: Version & { next: unknown; shownBy?: 
   return ` (T${later} ${verb} ${label(next)} after ${after} with ${label(value)})`
 }
 
-const atomicWrites = [
-  "Are the writes of a transaction applied together, and always in the same order?",
-  "Apply all writes of a transaction in one step. Give copies one version for all of them, and let the highest win."
-]
-
-const oneOrder = [
-  "Which node knew of all these transactions before they were answered?",
-  "One node that orders all transactions prevents this, or a majority that agrees on their order, as in Raft. Nodes that answer alone can only promise less, such as read committed."
-]
-
-const convergence = [
-  "Do all nodes keep the same one of two updates, in any order of arrival? Can two updates have the same version?",
-  "Give each update a version that no other has: a number above all that the node has seen, and the name of the node."
-]
+const atomicWrites = "all writes of a transaction have to take effect in one step, and in the same order at every node."
 
 const contradiction = {
   headline: "Both cannot be right.",
-  questions: { apart: oneOrder },
+  inGeneral:
+    "transactions are serializable only if each takes effect in one step, in an order on which all nodes agree. Nodes that answer alone can only promise less, such as read committed.",
   blames: "all"
 } as const
 
@@ -123,7 +111,7 @@ const everyOrder = (cycles: ReadonlyArray<Assumed>, all: ReadonlyArray<string>):
   return `${all.slice(0, size).join(", ")} depend on each other in a cycle, whatever the order of their writes${witnesses}`
 }
 
-const dirtyWrite = { headline: "Two writes, out of order.", questions: { always: atomicWrites } }
+const dirtyWrite = { headline: "Two writes, out of order.", inGeneral: atomicWrites }
 
 const changed = (meaning: string) => ({
   headline: "The reply changes the request.",
@@ -136,7 +124,7 @@ const changed = (meaning: string) => ({
 const lostWrite = {
   name: "lost-write",
   headline: "A write is gone.",
-  questions: { ...spreading, arrived: convergence }
+  inGeneral: "an acknowledged write has to reach every node, and only a later write may replace it."
 }
 
 export const transactions = {
@@ -144,7 +132,7 @@ export const transactions = {
   G1c: {
     ...cycle("Circular information flow: each of two transactions read what the other wrote."),
     headline: "Each came before the other.",
-    questions: { always: atomicWrites }
+    inGeneral: atomicWrites
   },
   "G-single-item": cycle("Read skew: a transaction saw one write of another, and missed a second one."),
   "G-nonadjacent-item": cycle("Long fork: two readers saw two writes in opposite order."),
@@ -191,12 +179,7 @@ export const transactions = {
     meaning: "Aborted read: a transaction read a write of one that was aborted.",
     sentence: (facts: Version, { T }) =>
       `${T(1)} ${wrote(facts)} and was aborted, but ${T(2)} read this ${facts.over === "lists" ? "element" : "value"}`,
-    questions: {
-      always: [
-        "A client was told that the write failed, and another one read it. Does a node apply a write before it is sure that it will succeed?",
-        "Collect the writes of a transaction, and apply them once it can no longer fail."
-      ]
-    }
+    inGeneral: "a node may apply the writes of a transaction only once that transaction can no longer fail."
   },
   G1b: {
     headline: "Read before it was done.",
@@ -207,12 +190,7 @@ export const transactions = {
         ? `${T(1)} was asked to write ${state(facts)} and then to change it, and its answer does not have both writes`
         : `${T(1)} ${wrote(facts)} and then ${replaced(facts)} ${label(facts.last)}`) +
       `, but ${facts.isOwn ? "it" : T(2)} read ${facts.over === "lists" ? "an intermediate state of the list" : "the intermediate value"}`,
-    questions: {
-      always: [
-        "A transaction wrote a key twice, and a client read the first value. How could only the last one ever appear?",
-        "Collect the writes of a transaction, and apply them in one step at its end, on other nodes as well."
-      ]
-    }
+    inGeneral: "only the last write of a transaction to a key may ever become visible, on other nodes as well."
   },
   internal: {
     headline: "A transaction contradicts itself.",
@@ -221,7 +199,7 @@ export const transactions = {
     sentence: (facts: Read & { before: unknown }, { T }) =>
       `${T(1)} ${facts.before === undefined ? wrote(facts) : `read key ${label(facts.key)} = ${content({ ...facts, read: facts.before })}`}` +
       `, but then read ${content(facts)} there`,
-    questions: { always: ["Where does a read find the value that was written just before it?"] }
+    inGeneral: "a read has to return what its own transaction last wrote or read there."
   },
   "lost-update": {
     ...contradiction,
@@ -292,7 +270,7 @@ export const transactions = {
             `but read ${state(miss)} and not its ${label(miss.written)}`
         )
         .join("; ")}`,
-    questions: { always: atomicWrites }
+    inGeneral: atomicWrites
   },
   "broken-session": {
     ...contradiction,
@@ -323,7 +301,8 @@ export const transactions = {
     ) =>
       `The final reads disagree on ${facts.count} of ${facts.of} keys: of key ${label(facts.key)}, ` +
       facts.reads.map(({ node, read }) => `${node} says ${content({ ...facts, read })}`).join(", "),
-    questions: { ...spreading, arrived: convergence },
+    inGeneral:
+      "nodes agree in the end only if every write reaches every node, and if all keep the same one of two writes, in any order of arrival. That takes a version that no other write has.",
     blames: "all"
   },
   "unheard-writes": {
@@ -332,7 +311,7 @@ export const transactions = {
     sentence: (facts: Read & { node: string; origin: string }, { T }) =>
       `No read at ${facts.node} ever showed what another node wrote: ${T(1)} wrote ${state(facts)} at ${facts.origin}, ` +
       `and in the end ${T(2)} read ${content(facts)} at ${facts.node}`,
-    questions: spreading
+    inGeneral: lostWrite.inGeneral
   },
   "unread-write": {
     ...lostWrite,
@@ -376,6 +355,6 @@ export const transactions = {
     isUntested: true,
     meaning: "No transaction read or replaced a write of another. The verdict is unknown.",
     sentence: () => "No transaction that succeeded depends on any other, so nothing was tested",
-    questions: { always: ["Did enough transactions succeed? If so, would a longer test or fewer keys let them meet?"] }
+    inGeneral: "transactions meet more often if more of them succeed, in a longer test, or with fewer keys."
   }
 } satisfies Descriptions

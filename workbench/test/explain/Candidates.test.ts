@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { conditionOf, explain } from "../support/explain/mistakes.ts"
+import { explain, hintOf } from "../support/explain/mistakes.ts"
 import { script } from "../support/explain/script.ts"
 
 const writingThrough = (settings) => explain("writes-through", "txn-rw-register", settings)
@@ -43,7 +43,7 @@ describe("a cause", () => {
       const evidence = all.find(({ name }) => name === "G1b")
       assert.isUndefined(evidence.cause)
       assert.notInclude(evidence.explanation.facts.join(), "over the 2")
-      assert.match(evidence.explanation.hints[0], /^A transaction wrote a key twice/)
+      assert.match(evidence.explanation.hints[0], /^In general, only the last write of a transaction/)
     })
   )
 
@@ -84,6 +84,6 @@ describe("a hint", () => {
     const read = call(0, { type: "read" }, null, { messages: [7] }, [7], {}, () =>
       send("c9", "n1", { type: "read", msg_id: 1 })
     )
-    assert.strictEqual(conditionOf(explain({ kind: "phantom", node: "n0", value: 7 }, [read])), "always")
+    assert.isUndefined(hintOf(explain({ kind: "phantom", node: "n0", value: 7 }, [read])))
   })
 })

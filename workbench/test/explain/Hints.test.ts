@@ -1,15 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as Cause from "../../checkers/findings/Cause.ts"
 import type { Description } from "../../checkers/findings/Description.ts"
 import { kinds } from "../../checkers/findings/kinds.ts"
-import type { Anomaly } from "../../checkers/Verdict.ts"
-import * as Hints from "../../explain/Hints.ts"
-import { index } from "../../explain/IndexedRun.ts"
-import * as Proof from "../../explain/Proof.ts"
-import { type WorkloadName, workloads } from "../../workloads/Workloads.ts"
-import { causes } from "../support/explain/sampleCauses.ts"
-import { conditionOf, explain, offered, type Settings } from "../support/explain/mistakes.ts"
+import type { WorkloadName } from "../../workloads/Workloads.ts"
+import { explain, hintOf, type Settings } from "../support/explain/mistakes.ts"
 import { script } from "../support/explain/script.ts"
 
 const cuts: Settings = { nemesis: ["partition"] }
@@ -19,100 +13,110 @@ const slow: Settings = { nodeCount: 2, latency: "60 millis" }
 const rare: Settings = { nodeCount: 1, rate: 8, timeLimit: "3 seconds", recovery: "3 seconds" }
 const total: Settings = { availability: "total" }
 
-/** A mistake, the anomaly that it causes, the condition of its hint, and the hints that would point away from it. */
-const cases: ReadonlyArray<
-  readonly [string, WorkloadName, Settings, string, string | undefined, ReadonlyArray<string>]
-> = [
-  ["sends-once", "broadcast", { ...cuts, nodeCount: 2 }, "lost", "lost", ["arrived", "unsent", "forgotten"]],
-  [
-    "tells-only-neighbours",
-    "broadcast",
-    { nodeCount: 5, concurrency: 5 },
-    "lost",
-    "unsent",
-    ["arrived", "lost", "skipped"]
-  ],
-  ["clears-batch-late", "broadcast", slow, "lost", "skipped", ["unsent", "lost"]],
-  ["ignores-news", "broadcast", {}, "lost", "arrived", ["lost", "unsent", "unanswered"]],
-  ["keeps-values", "broadcast", crashes, "lost", "forgotten", ["unread", "unsent"]],
-  ["never-reads", "broadcast", {}, "never-succeeded", "unanswered", []],
-  ["adds-alone", "g-counter", {}, "final-read-unacceptable", "unsent", ["surplus"]],
-  [
-    "takes-greatest-total",
-    "g-counter",
-    { latency: "200 millis" },
-    "final-read-unacceptable",
-    "shortfall",
-    ["surplus", "lost"]
-  ],
-  ["repeats-delta", "g-counter", slow, "final-read-unacceptable", "surplus", ["shortfall", "unsent"]],
-  ["overwrites-total", "g-counter", slow, "final-read-unacceptable", "blind-write", ["shortfall"]],
-  ["ignores-failed-cas", "g-counter", slow, "final-read-unacceptable", "shortfall", []],
-  ["stops-at-error", "g-counter", rare, "final-read-unacceptable", "stopped-timer", ["shortfall", "unsent"]],
-  ["drops-at-error", "g-counter", rare, "final-read-unacceptable", "shortfall", []],
-  ["repeats-send", "kafka", slow, "duplicate", "repeated", ["rewound"]],
-  ["repeats-send", "kafka", slow, "int-poll-skip", "repeated", ["ordered"]],
-  ["renumbers-polls", "kafka", { ...alone, timeLimit: "3 seconds" }, "duplicate", "rewound", ["repeated"]],
-  ["skips-first-record", "kafka", alone, "lost-write", "ordered", []],
-  ["appends-alone", "kafka", {}, "inconsistent-offsets", "apart", ["rewound"]],
-  ["takes-offset-early-in-store", "kafka", alone, "inconsistent-offsets", "interleaved", ["apart"]],
-  ["answers-zero-in-turn", "kafka", alone, "inconsistent-offsets", undefined, ["interleaved", "apart"]],
-  ["mixes-logs", "kafka", alone, "garbage-read", "misplaced", []],
-  ["asks-n0-for-ids", "unique-ids", { ...cuts, ...total }, "unavailable", "cutOff", []],
-  ["refuses-odd-ids", "unique-ids", { ...cuts, ...total }, "unavailable", undefined, ["cutOff"]],
-  ["counts-alone", "unique-ids", {}, "duplicated", "always", ["rounded"]],
-  ["copies-without-versions", "txn-rw-register", { ...slow, rate: 200 }, "final-reads-disagree", "arrived", ["lost"]],
-  ["answers-from-copy", "lin-kv", { ...cuts, rate: 100, seed: "0" }, "nonlinearizable", "unaware", []]
-]
+const wrongTotal = "final-read-unacceptable"
+const busy: Settings = { rate: 200 }
 
-const scripted = ["misplaced", "unaware", "lowered"]
+/** A mistake, the anomaly that it causes, the premise of its hint, and the text of the step that proves the premise. */
+const cases: ReadonlyArray<readonly [string, WorkloadName, Settings, string, string?, RegExp?]> = [
+  ["sends-once", "broadcast", { ...cuts, nodeCount: 2 }, "lost", "lost", /^broadcast .*LOST/],
+  ["tells-only-neighbours", "broadcast", { nodeCount: 5, concurrency: 5 }, "lost", "unsent", /^broadcast/],
+  ["clears-batch-late", "broadcast", slow, "lost", "skipped", /^batch/],
+  ["ignores-news", "broadcast", {}, "lost", "arrived", /^tell/],
+  ["keeps-values", "broadcast", crashes, "lost", "forgotten", /starts again/],
+  ["never-reads", "broadcast", {}, "never-succeeded", "unanswered", /^read .*NEVER ANSWERED/],
+  ["adds-alone", "g-counter", {}, wrongTotal, "unsent", /^add/],
+  ["overwrites-total", "g-counter", slow, wrongTotal, "blind-write", /^write/],
+  ["stops-at-error", "g-counter", rare, wrongTotal, "stopped-timer", /error 20/],
+  ["stores-too-slowly", "g-counter", busy, wrongTotal, "backlog", /^cas/],
+  ["stores-too-slowly own", "g-counter", busy, wrongTotal, "backlog", /^cas/],
+  ["stores-too-slowly batches", "g-counter", { ...busy, nodeCount: 1 }, wrongTotal, "backlog", /^cas/],
+  ["adds-alone-with-clock", "g-counter", {}, wrongTotal, "unsent", /^add/],
+  ["repeats-send", "kafka", slow, "duplicate", "repeated", /^send/],
+  ["repeats-send", "kafka", slow, "int-poll-skip", "repeated", /^send/],
+  ["renumbers-polls", "kafka", { ...alone, timeLimit: "3 seconds" }, "duplicate", "rewound", /^poll/],
+  ["rounds-ids", "unique-ids", {}, "duplicated", "rounded", /^generate/],
+  // Neither the sign of a total, nor requests that overlap or go to different nodes, nor a fault proves a mistake.
+  ["takes-greatest-total", "g-counter", { latency: "200 millis" }, wrongTotal],
+  ["repeats-delta", "g-counter", slow, wrongTotal],
+  ["ignores-failed-cas", "g-counter", slow, wrongTotal],
+  ["drops-at-error", "g-counter", rare, wrongTotal],
+  ["skips-first-record", "kafka", alone, "lost-write"],
+  ["appends-alone", "kafka", {}, "inconsistent-offsets"],
+  ["takes-offset-early-in-store", "kafka", alone, "inconsistent-offsets"],
+  ["answers-zero-in-turn", "kafka", alone, "inconsistent-offsets"],
+  ["mixes-logs", "kafka", alone, "garbage-read"],
+  ["asks-n0-for-ids", "unique-ids", { ...cuts, ...total }, "unavailable"],
+  ["refuses-odd-ids", "unique-ids", { ...cuts, ...total }, "unavailable"],
+  ["counts-alone", "unique-ids", {}, "duplicated"],
+  ["copies-without-versions", "txn-rw-register", { ...slow, rate: 200 }, "final-reads-disagree"],
+  ["answers-from-copy", "lin-kv", { ...cuts, rate: 100, seed: "0" }, "nonlinearizable"]
+]
 
 describe("the hint for a run that was not shrunk", () => {
   it.effect.each(
-    cases.map(([mistake, workload, settings, name, given, absent]) => ({
+    cases.map(([mistake, workload, settings, name, given, step]) => ({
       mistake,
       workload,
       settings,
       name,
       given,
-      absent
+      step
     }))
-  )("is $given for $name of a node that $mistake", ({ absent, given, mistake, name, settings, workload }) =>
+  )("is $given for $name of a node that $mistake", ({ given, mistake, name, settings, step, workload }) =>
     Effect.gen(function* () {
       const { all } = yield* explain(mistake, workload, settings)
       const evidence = all.find((each) => each.name === name)
       assert.isDefined(evidence, all.map((each) => each.name).join())
-      assert.includeMembers(Object.keys(offered(evidence!)), [...absent])
-      assert.strictEqual(conditionOf(evidence!), given)
+      const [hint, { hints, steps }] = [hintOf(evidence!), evidence!.explanation!]
+      assert.strictEqual(hint?.kind, given)
+      for (const { notes, text } of hint?.steps.map((index) => steps[index]!) ?? []) {
+        assert.match(`${text} ${notes}`, step!)
+      }
+      if (given === undefined) {
+        assert.match(hints.join("\n"), /^In general, [^?\n]*$/)
+      }
     })
   )
 
-  it("is not about another log for a record that no log was sent", () => {
-    const { call, explain } = script("kafka")
-    const poll = call(0, { type: "poll", offsets: { a: 0 } }, [["poll"]], { msgs: { a: [[0, 9]] } })
-    const finding = {
-      kind: "garbage-record",
-      key: "a",
-      value: 9,
-      process: 0,
-      entry: poll.index,
-      alike: undefined
-    } as const
-    assert.isUndefined(conditionOf(explain(finding, [poll])))
+  it.effect("about a longer recovery is borne out by that recovery", () =>
+    Effect.gen(function* () {
+      const { all } = yield* explain("stores-too-slowly", "g-counter", { ...busy, recovery: "30 seconds", kv: "fresh" })
+      assert.isEmpty(all)
+    })
+  )
+
+  it.each([
+    { id: "9007199254740992", given: "rounded" },
+    { id: "1234567890123456800", given: "rounded" },
+    { id: "1234567890123456768", given: "rounded" },
+    { id: "1234567890123456789", given: undefined },
+    { id: "9007199254740991", given: undefined }
+  ])("is $given for the repeated id $id", ({ given, id }) => {
+    const { call, explain } = script("unique-ids")
+    const value = Object(JSON).rawJSON(id)
+    const calls = [0, 1].map((node) => call(node, { type: "generate" }, null, { id: value }, value))
+    const evidence = explain({ kind: "duplicated-id", value, count: 2, nodes: ["n0", "n1"] }, calls)
+    assert.strictEqual(hintOf(evidence)?.kind, given)
   })
 
-  it("is not about an old answer if the node that answered had got the write", () => {
-    const { call, explain } = script("lin-kv")
-    const write = call(0, { type: "write", key: 0, value: 1 }, [0, 1], {})
-    const read = call(0, { type: "read", key: 0 }, [0, null], { value: 2 }, [0, 2])
-    const facts = { key: 0, f: "read", value: 2, isRefused: false, held: [[1]], before: 1, isShort: false }
-    assert.isUndefined(conditionOf(explain({ kind: "nonlinearizable", entry: read.index, ...facts }, [write, read])))
+  it("is not about a missing reply if the reply has a wrong id", () => {
+    const given = [true, false].map((replies) => {
+      const { call, explain, send } = script("broadcast")
+      const write = call(0, { type: "broadcast", message: 7 }, 7, {})
+      const read = call(0, { type: "read" }, null, { messages: [] }, [], {}, () => {
+        send("c9", "n1", { type: "read", msg_id: 1 })
+        return replies && send("n1", "c9", { type: "read_ok", messages: [], in_reply_to: 2 })
+      })
+      const facts = { node: "n0", value: 7, known: write.index, wasAcknowledged: true, began: 2, alike: undefined }
+      return hintOf(explain({ kind: "lost", ...facts }, [write, read]))?.kind
+    })
+    assert.deepStrictEqual(given, [undefined, "unanswered"])
   })
 
   it.each([
-    { commits: [5], listed: undefined, given: "always" },
-    { commits: [2, 5], listed: 2, given: "always" },
-    { commits: [5, 2], listed: undefined, given: "always" },
+    { commits: [5], listed: undefined, given: undefined },
+    { commits: [2, 5], listed: 2, given: undefined },
+    { commits: [5, 2], listed: undefined, given: undefined },
     { commits: [5, 2], listed: 2, given: "lowered" }
   ])("is $given if a node lists $listed after the commits $commits", ({ commits, given, listed }) => {
     const { call, explain } = script("kafka")
@@ -121,52 +125,14 @@ describe("the hint for a run that was not shrunk", () => {
     const commit = calls[commits.indexOf(5)]!
     const facts = { key: "a", committed: "5", listed: listed?.toString(), since: commit.index, entry: list.index }
     const evidence = explain({ kind: "lost-commit", node: "n0", acknowledger: "n0", ...facts }, [commit, list])
-    assert.strictEqual(conditionOf(evidence), given)
-    assert.strictEqual(offered(evidence)[given]![0]!.includes("a lower one"), given === "lowered")
-  })
-
-  it("has, for each condition, a case in which it is absent", () => {
-    const all = [Hints.general, ...Object.values<Description>(kinds).map(({ questions = {} }) => questions)]
-    const absent = ["always", ...scripted, ...cases.flatMap((each) => each[5])]
-    assert.sameMembers([...new Set(absent)], [...new Set(all.flatMap(Object.keys))])
+    assert.strictEqual(hintOf(evidence)?.kind, given)
   })
 })
 
-const anomalyOf = (kind: string, cause?: Cause.Proved) =>
-  ({
-    name: kind,
-    message: "",
-    operations: [],
-    finding: { kind, expected: [[0, 0]] },
-    ...(cause && { cause })
-  }) as unknown as Anomaly
-
-describe("a hint that needs no fact about messages", () => {
-  const run = index({ workload: workloads.echo, history: [], nodeCount: 1, concurrency: 1 })
-  const certain = Object.entries<Description>(kinds).flatMap(([kind, { questions }]) =>
-    questions?.always === undefined ? [] : { kind, hints: questions.always }
-  )
-  const all = [...certain.map(({ kind }) => anomalyOf(kind)), anomalyOf("duplicate")]
-  const hintsOf = (anomaly: Anomaly) => Hints.find(run, anomaly, all, Proof.make(run, anomaly, true), [])
-
-  it.each(certain)(
-    "is given for $kind, and for no anomaly of the same run that does not offer it",
-    ({ hints, kind }) => {
-      assert.deepStrictEqual(hintsOf(anomalyOf(kind)), hints)
-      for (const [other, { questions }] of Object.entries<Description>(kinds)) {
-        assert.strictEqual(hintsOf(anomalyOf(other)).includes(hints[0]!), questions?.always === hints, other)
-      }
-    }
-  )
-
-  it.each(causes.filter((cause) => Cause.questions(cause).length > 0))(
-    "is given only with its cause, $kind",
-    (cause) => {
-      assert.deepStrictEqual(hintsOf(anomalyOf("lost", cause)), Cause.questions(cause))
-      assert.isEmpty(hintsOf(anomalyOf("lost")))
-      const alike = causes.filter((other) => hintsOf(anomalyOf("lost", other))[0] === Cause.questions(cause)[0])
-      const expected = cause.kind.endsWith("-write") ? causes.filter(({ kind }) => kind.endsWith("-write")) : [cause]
-      assert.deepStrictEqual(alike, expected)
-    }
-  )
+describe("a general statement", () => {
+  it("asks no question, and names no step or node of a run", () => {
+    const statements = Object.values<Description>(kinds).flatMap(({ inGeneral }) => inGeneral ?? [])
+    assert.isNotEmpty(statements)
+    statements.forEach((statement) => assert.notMatch(statement, /\?|step \d|\bn\d|this run/))
+  })
 })

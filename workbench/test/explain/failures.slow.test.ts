@@ -9,7 +9,7 @@ import { Bundle } from "../support/cli/Bundle.ts"
 import { temporaryDirectory } from "../support/cli/Printed.ts"
 import { run } from "../support/cli/Process.ts"
 import { claimOf, noteOf } from "../support/explain/claims.ts"
-import { conditionOf } from "../support/explain/mistakes.ts"
+import { hintOf } from "../support/explain/mistakes.ts"
 import { programNamed } from "../support/nodes/programs.ts"
 
 /** The output and the reports of `glomers test` for a challenge, a program and flags. `_` is a space in a flag. */
@@ -72,7 +72,7 @@ const shown = Effect.fnUntraced(function* (command: string, folder?: string) {
     isLossy: steps.some(({ fate }) => fate === "lost"),
     claims,
     facts: claims.map(({ kind }) => kind),
-    hint: conditionOf(evidence),
+    hint: hintOf(evidence)?.kind,
     cause: evidence.cause,
     causes: [...new Set([evidence, ...anomalies, ...warnings].flatMap(({ cause }) => cause?.kind ?? []))],
     printed: anomalies.flatMap((each) => (stdout.includes(EvidenceText.headline(each)) ? each.name : []))
@@ -88,7 +88,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     {
       what: "totals that arrive and change nothing, and no loss in a run without faults",
       command: "4 takes-greatest-total --strict --time-limit 2",
-      is: { facts: ["faultless", "reached"], hint: "shortfall", isLossy: false },
+      is: { facts: ["faultless", "reached"], hint: undefined, isLossy: false },
       has: { steps: [{ dest: "n0", text: "total 4", repeats: 20, notes: [{ kind: "same", count: "20" }] }] }
     },
     {
@@ -160,6 +160,11 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
       command: "4 reads-without-sync --time-limit 2",
       is: { causes: ["stale-read"], hint: "stale-read" },
       has: { steps: [{ notes: [{ kind: "stale", value: "1" }] }] }
+    },
+    {
+      what: "a node that still stores additions, and not the stale read to which a smaller run would lead",
+      command: "4 stores-too-slowly --node-count 2 --time-limit 0.5 --recovery 0.5",
+      is: { hint: "backlog", causes: ["backlog"] }
     },
     {
       what: "no loss for a field whose number happens to be the missing amount",

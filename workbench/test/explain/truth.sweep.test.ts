@@ -7,7 +7,7 @@ import type { Journal, NumberedMessage } from "../../record/Journal.ts"
 import type { WorkloadName } from "../../workloads/Workloads.ts"
 import { sweep } from "../support/sweep.ts"
 import { claimOf } from "../support/explain/claims.ts"
-import { conditionOf, explain, type Settings } from "../support/explain/mistakes.ts"
+import { explain, hintOf, type Settings } from "../support/explain/mistakes.ts"
 
 /** Each mistake with the hints that point to it. Any of these nodes also forgets everything in a crash. */
 const mistakes: ReadonlyArray<readonly [string, WorkloadName, ReadonlyArray<string>]> = [
@@ -17,14 +17,14 @@ const mistakes: ReadonlyArray<readonly [string, WorkloadName, ReadonlyArray<stri
   ["sends-once", "broadcast", ["lost"]],
   ["sends-batch-once", "broadcast", ["lost"]],
   ["never-reads", "broadcast", ["unanswered"]],
-  ["adds-alone", "g-counter", ["unsent", "shortfall"]],
-  ["sends-delta-once", "g-counter", ["lost", "shortfall"]],
-  ["repeats-delta", "g-counter", ["surplus", "shortfall"]],
-  ["overwrites-total", "g-counter", ["blind-write", "overtaken-write", "shortfall", "interleaved"]],
-  ["appends-alone", "kafka", ["apart", "unaware", "ordered", "always"]],
-  ["repeats-send", "kafka", ["repeated", "ordered", "apart", "always"]],
-  ["executes-alone", "txn-rw-register", ["unsent", "apart", "always"]],
-  ["copies-without-versions", "txn-rw-register", ["lost", "arrived", "apart", "always"]]
+  ["adds-alone", "g-counter", ["unsent"]],
+  ["sends-delta-once", "g-counter", ["lost"]],
+  ["repeats-delta", "g-counter", []],
+  ["overwrites-total", "g-counter", ["blind-write", "overtaken-write"]],
+  ["appends-alone", "kafka", ["unsent"]],
+  ["repeats-send", "kafka", ["repeated"]],
+  ["executes-alone", "txn-rw-register", ["unsent"]],
+  ["copies-without-versions", "txn-rw-register", ["lost"]]
 ]
 
 const faults: ReadonlyArray<Settings> = [
@@ -81,6 +81,22 @@ const check = (journal: Journal, evidence: Evidence, hasCrashes: boolean): void 
         ? sent.filter((each) => each.src === src && each.dest === dest && holds(each, value, undefined))
         : sent
     assert.isBelow(step.repeats, alike.length, `what is folded into ${step.text}`)
+  }
+
+  const hint = hintOf(evidence)
+  for (const step of hint?.steps.map((index) => steps[index]!) ?? []) {
+    const { answer, event, message } = step
+    const isProof: Record<string, () => boolean> = {
+      forgotten: () => event?.kind === "restart",
+      unanswered: () => replyTo(messageOf(step)) === undefined,
+      lost: () => [message, answer].some((each) => each?.fate === "lost"),
+      unsent: () => !isServer(message!.src) && message!.dest !== hint!.node,
+      arrived: () => message!.dest === hint!.node && holds(messageOf(step), Object(evidence.finding).value, undefined),
+      repeated: () => sent.filter((each) => contentOf(each) === contentOf(messageOf(step))).length > 1,
+      "blind-write": () => message!.type === "write",
+      "overtaken-write": () => message!.type === "write"
+    }
+    assert.isTrue(isProof[hint!.kind]?.(), `${step.text} proves ${evidence.explanation!.hints[0]}`)
   }
 
   for (const fact of facts) {
@@ -186,7 +202,7 @@ describe("the explanation of a wrong node", () => {
           } catch (cause) {
             throw new Error(`${context}: ${cause}`, { cause })
           }
-          assert.oneOf(conditionOf(evidence), [undefined, ...hints, ...(hasCrashes ? ["forgotten"] : [])], context)
+          assert.oneOf(hintOf(evidence)?.kind, [undefined, ...hints, ...(hasCrashes ? ["forgotten"] : [])], context)
           explained++
         }
       }

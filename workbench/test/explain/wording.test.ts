@@ -39,6 +39,7 @@ describe("the wording", () => {
       Of the messages between servers, 100 % are of the type news, such as {"type":"news"} from n0 to n1.
       For example, after n0 had got 7, the fastest chain of messages to n2 took 3.000 s and 2 hops, and waited at nodes for 2.000 s of that. The measured latency can be lower, because it ends at the last read that lacked the value.
       For example, after n0 had got 7, the fastest chain of messages to n2 took 3.000 s and 2 hops. The measured latency can be lower, because it ends at the last read that lacked the value.
+      n1 was still changing "sum" in seq-kv at 3.000 s, after the last addition. By the final read, it had stored only 2 of the 9 that it had acknowledged.
       seq-kv answered n0 with an old value of "sum", 1: n1 had changed it to 2 at 3.000 s. That store may return old values.
       An older write undid a newer one: n0 wrote "sum" = 1 at 1.000 s, and seq-kv received it only at 4.000 s, after "sum" = 2, which n0 wrote at 2.000 s.
       At 4.000 s n0 wrote "sum" = 1 to seq-kv over the 2 that n1 had written at 3.000 s. When n0 had last read that key, it got 0.
@@ -67,7 +68,7 @@ describe("the wording", () => {
 
         - Each fault is needed: without any one of them, this run does not fail in this way.
         - n1 cannot have known of step 1 when it answered. Of the messages that n0 had sent since, 1 was lost (step 6).
-        - Hint: The network may lose any message, and also the next attempt. Until when does the sender keep trying?"
+        - Hint: The message of step 6 was lost, and no later one brought the write of step 1 to n1. Until when does the sender keep trying?"
     `)
   })
 

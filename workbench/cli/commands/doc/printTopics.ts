@@ -179,10 +179,10 @@ const topics: ReadonlyArray<readonly [name: string, topic: Topic]> = [
 const named = (name: string): ReadonlyArray<Topic> => {
   const challenge = find(name)
   const own = topics.filter(([each]) => each === name).map(([, topic]) => topic)
-  const anomalies = Finding.named(name).map(({ meaning, questions = {} }) => ({
+  const anomalies = Finding.named(name).map((kind) => ({
     title: `Anomaly ${name}`,
-    summary: meaning,
-    text: Object.values(questions).flat(),
+    summary: kind.meaning,
+    text: Finding.generalStatement(kind),
     calls: []
   }))
   return own.length > 0 ? own : challenge === undefined ? anomalies : [ofChallenge(challenge)]

@@ -1,4 +1,4 @@
-/** Each anomaly with its proof: a drawing, the messages that led to it, and hints that open one after another. */
+/** Each anomaly with its proof: a drawing, the messages that led to it, and what is known about its kind. */
 import type { Evidence } from "../../../explain/Evidence.ts"
 import { seconds } from "../../../checkers/findings/Description.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
@@ -88,11 +88,8 @@ const Problem = ({ end, evidence }: { readonly evidence: Evidence; readonly end:
           </ul>
         </details>
       )}
-      {Finding.questions(evidence).map((hint, index) => (
-        <details key={hint} class="hint">
-          <summary>{index === 0 ? "A hint" : "A further hint"}</summary>
-          <p>{hint}</p>
-        </details>
+      {Finding.generalStatement(Finding.description(evidence)).map((statement) => (
+        <p class="muted">{statement}</p>
       ))}
       {messages.length > 0 && (
         <div class="buttons">

@@ -1,5 +1,5 @@
 /** The page of one run, from its verdict to its raw data. */
-import { useSignal } from "@preact/signals"
+import { type Signal, useSignal } from "@preact/signals"
 import { useEffect, useMemo } from "preact/hooks"
 import * as Finding from "../../../checkers/findings/Finding.ts"
 import { ClusterView } from "../../views/ClusterView.tsx"
@@ -21,14 +21,16 @@ type Props = { readonly data: PageData }
 export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
   const { again, clocks, files, pinpoint, plane, remarks, whole } = data.summary
   const problem = Finding.first(data.summary)
-  const told = data.shrunk ? data.summary.smallest?.evidence : problem
-  const hints = told === undefined ? [] : Finding.questions(told)
+  const isWhole = useSignal(false)
+  // A hint cites the steps that are drawn above it. The general statement of a kind is in the card of its problem.
+  const told = data.shrunk && !isWhole.value ? data.summary.smallest?.evidence : problem
+  const hints = told?.explanation?.hints ?? []
   // Charts wait until the top of the page has been painted, which happens between a frame's callbacks and the timer.
   const isPainted = useSignal(false)
   useEffect(() => void requestAnimationFrame(() => setTimeout(() => (isPainted.value = true))), [])
   return (
     <>
-      <Proof data={data} />
+      <Proof data={data} isWhole={isWhole} />
       <div class="wide">
         {whole !== undefined && (
           <p>
@@ -47,7 +49,7 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
           ))}
         </dl>
         <div class="then">
-          {hints.length > 0 && (
+          {hints[0]?.startsWith(Finding.inGeneral) === false && (
             <section>
               <h2>Look here first</h2>
               {hints.map((hint, index) => (
@@ -94,11 +96,10 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
 }
 
 /** The verdict in a few words, and the strip that proves it. */
-const Proof = ({ data }: Props) => {
+const Proof = ({ data, isWhole }: Props & { readonly isWhole: Signal<boolean> }) => {
   const conclusion = useMemo(() => Conclusion.make(data), [data])
   const { isValid, moment } = conclusion
   const { settings, verdict } = data.summary
-  const isWhole = useSignal(false)
   const { headline, lead, strip } = (isWhole.value ? undefined : data.shrunk) ?? { ...conclusion, strip: data.strip }
   return (
     <section class="proof night" aria-label="What happened">

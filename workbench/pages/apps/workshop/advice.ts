@@ -126,9 +126,9 @@ export const adviceOn = (id: string, run: Judged, code: string | undefined): str
   const { data } = run
   const problem = Finding.first(data.summary)
   const { traffic } = data.summary
-  const ofLimit = traffic?.cause?.kind === "slow-route" ? Finding.questions(traffic)[0] : tasks[id]!.question
+  const ofLimit = traffic?.cause?.kind === "slow-route" ? traffic.explanation?.hints[0] : tasks[id]!.question
   const question =
-    (problem ? (crashIn(problem) ?? Finding.questions(problem)[0]) : ofLimit) ??
+    (problem ? (crashIn(problem) ?? problem.explanation?.hints[0]) : ofLimit) ??
     "Which is the first step that differs from what you expected?"
   if (code === undefined) {
     return question
@@ -160,16 +160,11 @@ const noHandler = (type: string): string =>
 
 type Data = Judged["data"]
 
-/** Asks about a crash among the steps, which only the visitor can have caused. */
-const crashIn = ({ explanation, name }: Evidence): string | undefined => {
-  const crash = explanation?.steps.find(({ event }) => event?.kind === "crash")
-  return (
-    crash &&
-    (name === "unavailable"
-      ? "A crashed node answers nobody, and in this challenge no request may fail. No program can prevent that."
-      : `${crash.text}, and a crash empties a node’s memory. Where else is the data kept by then?`)
-  )
-}
+/** Says that a crash among the steps, which only the visitor can have caused, makes requests fail. */
+const crashIn = ({ explanation, name }: Evidence): string | undefined =>
+  name === "unavailable" && explanation?.steps.some(({ event }) => event?.kind === "crash")
+    ? "A crashed node answers nobody, and in this challenge no request may fail. No program can prevent that."
+    : undefined
 
 /** The bodies of requests and other messages that nodes sent each other, unless the page has truncated them. */
 const newsIn = ({ messages: { body, dest, src }, nodeCount }: Data): ReadonlyArray<string> =>

@@ -4,7 +4,7 @@ import type { ServiceName } from "../../../../src/protocol/Services.ts"
 export interface Task {
   readonly title: string
   readonly text: string
-  /** The question for a run that misses a limit. Findings have their own questions. */
+  /** The question for a run that misses a limit. Findings have their own hints. */
   readonly question?: string
   /** Ever stronger hints, which come after the first question and before the way. */
   readonly hints: ReadonlyArray<string>

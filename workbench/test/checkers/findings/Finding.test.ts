@@ -3,26 +3,22 @@ import * as Finding from "../../../checkers/findings/Finding.ts"
 
 const proof = (finding: Finding.Finding) => ({ ...Finding.found(finding), count: 1, messages: [], messagesLeftOut: 0 })
 
-describe("the hints for an anomaly", () => {
-  it.each([
-    { name: "G1b", hint: /a client read the first value/ },
-    { name: "G1c", hint: /applied together/ }
-  ])("are about what $name means", ({ hint, name }) => {
-    const evidence = { name, message: "", count: 1, operations: [], messages: [], messagesLeftOut: 0 }
-    assert.match(Finding.questions(evidence)[0]!, hint)
-  })
+const statementOf = (anomaly) => Finding.generalStatement(Finding.description(anomaly)).join()
 
-  it("differ between workloads that use the same name", () => {
+describe("the general statement about an anomaly", () => {
+  it.each([
+    { name: "G1b", statement: /^In general, only the last write/ },
+    { name: "G1c", statement: /^In general, all writes .* in one step/ }
+  ])("is about what $name means, even if only that name was stored", ({ name, statement }) =>
+    assert.match(statementOf({ name }), statement)
+  )
+
+  it("differs between workloads that use the same name", () => {
     const ofLog = proof({ kind: "aborted-record", key: "7", value: 3, process: 0, entry: 1 })
     const ofRegister = proof({ kind: "G1a", over: "registers", key: 7, value: 3 })
     assert.deepStrictEqual([ofLog.name, ofRegister.name], ["G1a", "G1a"])
-    assert.match(Finding.questions(ofLog)[0]!, /told that its send failed/)
-    assert.match(Finding.questions(ofRegister)[0]!, /told that the write failed/)
-  })
-
-  it("are absent without steps, if they depend on the nodes' messages", () => {
-    const evidence = proof({ kind: "copies-disagree", over: "registers", key: 7, count: 1, of: 1, reads: [] })
-    assert.isEmpty(Finding.questions(evidence))
+    assert.match(statementOf(ofLog), /record was not appended/)
+    assert.match(statementOf(ofRegister), /transaction can no longer fail/)
   })
 })
 

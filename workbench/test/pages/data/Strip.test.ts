@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as Finding from "../../../checkers/findings/Finding.ts"
+import { hintOf } from "../../support/explain/mistakes.ts"
 import { adviceOn } from "../../../pages/apps/workshop/advice.ts"
 import * as NodeRun from "../../../pages/apps/workshop/NodeRun.ts"
 import * as ReportPage from "../../../pages/data/ReportPage.ts"
@@ -97,7 +98,7 @@ describe("the strip of the smallest run", () => {
         const code = fixture("stores-old-snapshot")
         const { data, strip } = yield* smallest("6a", code, { "time-limit": "0.1", operations })
         assert.match(strip.facts.join(), /overlap on n0/)
-        assert.isEmpty(Finding.questions(Finding.first(data.summary)!))
+        assert.isUndefined(hintOf(Finding.first(data.summary)!))
       })
   )
 
@@ -110,7 +111,8 @@ describe("the strip of the smallest run", () => {
       assert.include(strip.rows[crash - 1]!.holders, "n1")
       assert.deepStrictEqual(strip.rows[crash]!.down, ["n1"])
       assert.deepStrictEqual([strip.rows.at(-1)!.down, strip.rows.at(-1)!.holders], [[], strip.ending!.had])
-      assert.match(advice, /^n1 crashes.*\?$/)
+      const restart = strip.rows.findIndex(({ event }) => event?.kind === "restart")
+      assert.match(advice, new RegExp(`^The restart of step ${restart + 1} erased`))
     })
   )
 
@@ -219,7 +221,7 @@ describe("the strip of the smallest run", () => {
         [false, false]
       )
       assert.match(lines.join("\n"), /^n\d → n\d .*registers\[\d+\]: \d+ → \d+/m)
-      assert.match(advice, /order of arrival\?/)
+      assert.match(advice, /^In general, .*order of arrival/)
     })
   )
 

@@ -1,6 +1,6 @@
 /**
- * Reads the facts and notes of an explanation back into data. Their wording is pinned here, so no other test depends on
- * it. `wording.test.ts` pins the texts that come with their data, such as those of causes and faults.
+ * Reads the facts, notes and hints of an explanation back into data. Their wording is pinned here, so no other test
+ * depends on it. `wording.test.ts` pins the texts that come with their data, such as those of causes and faults.
  */
 
 /** A number of messages with one fate. `steps` are indexes, and `isWhole` says that they show all these messages. */
@@ -67,6 +67,29 @@ const notes = {
   wrong: "WRONG: (?<remark>.+)"
 }
 
+/** The premises of the hints. Each cites the step that proves it, and some also cite an earlier `write`. */
+const [cited, write] = [`(?<steps>${steps})`, raw`(?<write>step \d+)`]
+const premises = {
+  "stopped-timer": `The timer sent nothing after the error of ${cited}`,
+  "repeated-message": `The message of ${cited} is sent over and over`,
+  "repeated-in-vain": `The message of ${cited} is repeated although it cannot arrive`,
+  "slow-route": `From ${write} to ${cited}, most of the time passed (?:at nodes|in the network)`,
+  backlog: `In ${cited}, ${node} was still storing old additions`,
+  "stale-read": `The value of ${cited} is older than the write of ${write}`,
+  "overtaken-write": `The write of ${cited} was sent before that of ${write}, and arrived after it`,
+  "blind-write": `The write of ${cited} replaced that of ${write}`,
+  forgotten: `The restart of ${cited} erased a node's memory of ${write}`,
+  unanswered: `No fault was in force, and the client of ${cited} got nothing back`,
+  lost: `The message of ${cited} was lost, and no later one brought the write of ${write} to ${node}`,
+  unsent: `No message with the write of ${cited} was sent to ${node}`,
+  skipped: `In ${cited}, ${node} is sent a later value, but never that of ${write}`,
+  arrived: `The value reached ${node} in ${cited}`,
+  repeated: raw`The request with the record arrived twice \(${cited}\)`,
+  rewound: `The reply of ${cited} begins before the offset that the client asked for`,
+  lowered: `The offset that is listed is the lower one, which a client committed in ${cited}`,
+  rounded: raw`The id of ${cited} is above 2\^53, and has only the precision of a double`
+}
+
 /** The kind whose pattern matches the whole text, with the named parts of the text. */
 const read = <Kind extends string>(patterns: Record<Kind, string>, text: string, end = "") => {
   for (const [kind, pattern] of Object.entries<string>(patterns)) {
@@ -107,6 +130,12 @@ export const claimOf = (fact: string) => {
     counts,
     isOver: fact.includes("none followed")
   }
+}
+
+/** The premise of a hint, with the indexes of its steps. Fails for a hint that cites no step. */
+export const premiseOf = (hint: string) => {
+  const { kind, parts } = read(premises, hint, raw`\. .*\?.*`)
+  return { kind, node: parts["node"], steps: indexesIn(parts["steps"]), writes: indexesIn(parts["write"]) }
 }
 
 /** A note of a step, or of its reply. */

@@ -6,7 +6,7 @@ const older = { node: "n0", value: "1", sent: 1e9, at: 4e9 }
 const newer = { node: "n1", value: "2", sent: 2e9, at: 3e9 }
 const route = { src: "n0", dest: "n2", value: 7, hops: 2, took: 3e9 }
 
-/** A cause of each kind, and a second one if the hint depends on its facts. */
+/** A cause of each kind, and a second one if the sentence depends on its facts. */
 export const causes: ReadonlyArray<Proved> = [
   { kind: "late-reply", ...sent, took: 6e9, waited: 5e9 },
   { kind: "late-refusal", node: "n0", f: "add", value: 1, others: 2 },
@@ -29,6 +29,7 @@ export const causes: ReadonlyArray<Proved> = [
   { kind: "common-messages", ...sent, share: 100, replies: 0, repeated: 0 },
   { kind: "slow-route", ...route, transit: 1e9 },
   { kind: "slow-route", ...route, transit: 3e9 },
+  { kind: "backlog", ...place, last: newer, stored: 2, acknowledged: 9 },
   { kind: "stale-read", ...place, node: "n0", value: "1", newer },
   { kind: "overtaken-write", ...place, older, newer: { ...newer, node: "n0" } },
   { kind: "blind-write", ...place, older: newer, newer: older, read: "0" }

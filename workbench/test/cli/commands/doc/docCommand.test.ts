@@ -74,10 +74,13 @@ layer(Layer.empty, { excludeTestServices: true })("glomers doc", (it) => {
     })
   )
 
-  it.effect("describes an anomaly, with its hints", () =>
+  it.effect("describes an anomaly, with what is known about it in general", () =>
     Effect.gen(function* () {
       const { stdout } = yield* invoke(["doc", "G-single-item-realtime"])
-      assert.match(stdout, /^Anomaly G-single-item-realtime: Read skew: [^]+\n\nWhich node knew of all/)
+      assert.match(
+        stdout,
+        /^Anomaly G-single-item-realtime: Read skew: [^]+\n\nIn general, transactions are serializable only/
+      )
     })
   )
 

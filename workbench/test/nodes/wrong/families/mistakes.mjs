@@ -122,6 +122,14 @@ const mistakes = {
     },
     read: async () => ({ value: await stored("lin-kv", "sum") })
   },
+  // Its timer raises a number in the store until the end, but that number is not the total.
+  "adds-alone-with-clock": {
+    ...counter,
+    init: () => {
+      let value = 0
+      setInterval(() => call("seq-kv", { type: "write", key: me.id, value: ++value }), 200)
+    }
+  },
   "appends-alone": log,
   "repeats-send": Object.fromEntries(Object.entries(log).map(([type, handle]) => [type, atOwner(handle)])),
   "renumbers-polls": {

@@ -93,7 +93,7 @@ describe("the advice after a run that failed", () => {
       mistake: "whole bodies kept as numbers",
       challenge: "3a",
       program: broadcast("{}").replace("{ message }", "message"),
-      advice: /^What does the node add to the list besides the values of clients\?/
+      advice: /^In general, a read may contain only the values that clients sent/
     },
     {
       mistake: "a misspelt field whose value is kept",
@@ -105,14 +105,14 @@ describe("the advice after a run that failed", () => {
       mistake: "texts in place of numbers",
       challenge: "3a",
       program: broadcast("{}").replace("push(message)", "push(String(message))"),
-      advice: /^Where does a number become a text\?/
+      advice: /^In general, a value has to keep its JSON type/
     },
     {
       mistake: "a number that a node adds twice",
       challenge: "3b",
       program: `${broadcast('node.send(to, { type: "news", message })')}
 node.on("news", (src, { message }) => { seen.push(message) })`,
-      advice: /Does the node add a value that it has already\?/
+      advice: /^In general, a node can receive a value several times/
     },
     {
       mistake: "an error that ends a function before it has told all nodes",
@@ -161,19 +161,19 @@ node.on("add", (src, { delta }) => {
   for (const to of node.ids) node.send(to, { type: "more", delta })
 })
 node.on("more", (src, { delta }) => { total += delta })`,
-      advice: /count twice\?$/
+      advice: /^In general, .* counts there exactly once/
     },
     {
       mistake: "commits that a single node does not keep",
       challenge: "5a",
       program: log.replace("Object.assign(commits, offsets)", ""),
-      advice: /^Does the node that is asked later know the offset that a client committed/
+      advice: /^In general, a committed offset must never go back/
     },
     {
       mistake: "one list for all logs",
       challenge: "5a",
       program: log.replaceAll("logs[key]", "logs.all"),
-      advice: /^A client polls one log\./
+      advice: /^In general, a poll may return only the records that were sent to that log/
     },
     {
       mistake: "steps of a transaction that are missing in its answer",
@@ -202,7 +202,7 @@ node.on("txn", (src, { txn }) => {
       program: 'let next = 0\nnode.on("generate", () => ({ id: `${node.id} ${next++}` }))',
       advice: /^A crashed node answers nobody/
     },
-    { challenge: "5a", program: log, advice: /^n0 crashes, and a crash empties a node’s memory/ }
+    { challenge: "5a", program: log, advice: /^The restart of step \d+ erased a node's memory/ }
   ])("is about a crash that the visitor has caused: challenge $challenge", ({ advice, challenge, program }) =>
     Effect.gen(function* () {
       const { code, run } = test(challenge, program, { interventions: "0.3 crash n0, 0.5 restart n0" })

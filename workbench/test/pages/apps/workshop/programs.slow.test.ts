@@ -11,11 +11,11 @@ const lost = /Until when does the sender keep trying\?$/
 /** Programs as beginners write them, each after its challenge, and the page's verdict on each. */
 const programs: { readonly [name: string]: RegExp | "valid" } = {
   "1 echo-with-log": "valid",
-  "2 draws-short-ids": /^What makes an id different/,
-  "2 uses-milliseconds": /those that the same node gave out before\?$/,
+  "2 draws-short-ids": /^In general, an id has to differ/,
+  "2 uses-milliseconds": /^In general, .* even in the same instant/,
   "3a broadcast-in-array": "valid",
   "3b broadcast-to-all": "valid",
-  "3b tells-only-neighbours": /and do those pass it on\?$/,
+  "3b tells-only-neighbours": /^No message with the write of step \d+ was sent to n\d/,
   "3c floods-once": lost,
   "3c retries-once": lost,
   "3c broadcast-until-answered": "valid",
@@ -24,22 +24,22 @@ const programs: { readonly [name: string]: RegExp | "valid" } = {
   "3e broadcast-in-batches": "valid",
   "4 gives-up-after-conflict": /^Requests fail with “current value \d+ is not \d+”/,
   "4 syncs-with-same-value": "valid",
-  "4 reads-stale-totals": /^What makes sure that the store answers with its latest value\?/,
-  "4 sends-delta-once": /can an addition be dropped or overwritten\?$/,
-  "4 repeats-delta": /count twice\?$/,
+  "4 reads-stale-totals": /What makes sure that the store answers with its latest value\?/,
+  "4 sends-delta-once": /^In general, .* every acknowledged addition reaches the answering node/,
+  "4 repeats-delta": /^In general, .* counts there exactly once/,
   "5a log-in-memory": "valid",
-  "5b polls-empty-follower": /^Where does a node look for the records of a log/,
-  "5b lowers-commits": /even if a lower one was committed since\?$/,
-  "5b interleaves-offsets": /did it get that record only after a later one\?$/,
+  "5b polls-empty-follower": /^In general, every node has to return all acknowledged records/,
+  "5b lowers-commits": /Can a commit replace a greater offset\?$/,
+  "5b interleaves-offsets": /^In general, .* still on its way/,
   // The program misses the workshop's limit, and in some runs an earlier commit replaces a later commit.
   "5c asks-store-for-each-record": /^A message between the nodes can carry many requests\./,
   "6a registers-in-memory": "valid",
   "6b sends-writes-once": lost,
   "6b sends-timestamps-once": lost,
-  "6b ties-between-nodes": /Can two updates have the same version\?$/,
-  "6b ties-within-a-node": /^Do all nodes keep the same one of two updates/,
+  "6b ties-between-nodes": /^In general, .* a version that no other write has/,
+  "6b ties-within-a-node": /^In general, .* keep the same one of two writes/,
   "6b sends-versions-once": lost,
-  "6c sends-writes-separately": /^A transaction wrote a key twice, and a client read the first value\./,
+  "6c sends-writes-separately": /^In general, only the last write of a transaction/,
   "6c registers-by-gossip": "valid"
 }
 
@@ -56,7 +56,7 @@ const failureOf = Effect.fnUntraced(function* (name: string, tests: number) {
 })
 
 describe("the verdict of the workshop", () => {
-  it.effect.each(Object.entries(programs))("on %s is the official one, with a question that fits", ([name, said]) =>
+  it.effect.each(Object.entries(programs))("on %s is the official one, with advice that fits", ([name, said]) =>
     Effect.gen(function* () {
       const found = yield* failureOf(name, said === "valid" ? 0 : officialTests)
       if (said === "valid") {
