@@ -1,12 +1,16 @@
 /** Shows the progress of a command while it runs. */
 import { Clock, Console, Effect, Stdio, Stream, SubscriptionRef, Terminal } from "effect"
 import { counted } from "../../data/list.ts"
+import { isSimulated, type TestPlan } from "../../plan/TestPlan.ts"
 import { notStarted, type Progress } from "../../run/TestProgram.ts"
+import * as SlowSimulation from "./SlowSimulation.ts"
 
 /** The initial progress value, and how to describe it. */
 export interface Shown<in out P> {
   readonly initial: P
   readonly describe: (progress: P) => string
+  /** Receives each progress with the current time, and may return a line that stays on the screen. */
+  readonly remark?: (progress: P, nowMillis: number) => string | undefined
   /** Shows the first progress at once, because it says how long to wait. */
   readonly isEager?: boolean
   /** Prints a line of progress if stdout is no terminal. By default, the line goes to stdout. */
@@ -14,8 +18,9 @@ export interface Shown<in out P> {
 }
 
 /** The faults of a run that is being shrunk are not counted: at first, each random latency is one of them. */
-export const ofTest: Shown<Progress> = {
+export const ofTest = (plan: TestPlan): Shown<Progress> => ({
   initial: notStarted,
+  ...(isSimulated(plan.nodes) && { remark: SlowSimulation.watch(plan) }),
   describe: ({ explaining, flood, messages, operations, seconds, smallest }) => {
     if (smallest !== undefined) {
       return (
@@ -26,11 +31,12 @@ export const ofTest: Shown<Progress> = {
     if (explaining !== undefined) {
       return `looking for the steps of ${explaining} in ${messages} messages`
     }
+    const time = `${seconds.toFixed(1)} s${isSimulated(plan.nodes) ? " of simulated time" : ""}`
     return flood === undefined
-      ? `${seconds.toFixed(1)} s, ${operations} operation${operations === 1 ? "" : "s"}, ${messages} messages`
-      : `${seconds.toFixed(1)} s, a flood of ${messages} messages: the same ${flood} keeps repeating`
+      ? `${time}, ${operations} operation${operations === 1 ? "" : "s"}, ${messages} messages`
+      : `${time}, a flood of ${messages} messages: the same ${flood} keeps repeating`
   }
-}
+})
 
 /**
  * Runs a test and shows the progress that it sets, unless `isSilent`. On a terminal this is a single line that is
@@ -38,7 +44,7 @@ export const ofTest: Shown<Progress> = {
  */
 export const showing = Effect.fnUntraced(function* <P, A, E, R>(
   title: string,
-  { describe, initial, isEager = false, print = Console.log }: Shown<P>,
+  { describe, initial, isEager = false, print = Console.log, remark }: Shown<P>,
   test: (progress: SubscriptionRef.SubscriptionRef<P>) => Effect.Effect<A, E, R>,
   isSilent = false
 ) {
@@ -52,6 +58,10 @@ export const showing = Effect.fnUntraced(function* <P, A, E, R>(
   let nextMillis = (yield* Clock.currentTimeMillis) + (isEager ? 0 : intervalMillis)
   const show = Effect.fnUntraced(function* (now: P) {
     const nowMillis = yield* Clock.currentTimeMillis
+    const remarked = remark?.(now, nowMillis)
+    if (remarked !== undefined) {
+      yield* Effect.andThen(clear, print(`${title}: ${remarked}`))
+    }
     if (nowMillis >= nextMillis && now !== initial) {
       nextMillis = nowMillis + intervalMillis
       const text = `${title}: ${describe(now)}`
@@ -65,13 +75,14 @@ export const showing = Effect.fnUntraced(function* <P, A, E, R>(
 /** Runs one of several tests at once. They have no line of progress, so only a flood is printed, and only once. */
 export const showingFlood = Effect.fnUntraced(function* <A, E, R>(
   title: string,
+  plan: TestPlan,
   test: (progress: SubscriptionRef.SubscriptionRef<Progress>) => Effect.Effect<A, E, R>
 ) {
   const progress = yield* SubscriptionRef.make(notStarted)
   const shown = SubscriptionRef.changes(progress).pipe(
     Stream.filter(({ flood }) => flood !== undefined),
     Stream.take(1),
-    Stream.runForEach((now) => Console.log(`${title}: ${ofTest.describe(now)}`))
+    Stream.runForEach((now) => Console.log(`${title}: ${ofTest(plan).describe(now)}`))
   )
   return yield* Effect.raceFirst(test(progress), Effect.andThen(shown, Effect.never))
 })

@@ -42,10 +42,10 @@ export const start = Effect.fn("ParallelRuns.start")(function* (plans: ReadonlyA
     },
 
     /** Describes the progress of one run, and adds how many runs are done. */
-    shown: {
-      initial: notStarted,
-      describe: (now) => `${ProgressLine.ofTest.describe(now)}; ${done()} of ${runs.length} done`
-    } satisfies ProgressLine.Shown<Progress>,
+    shown: (plan: TestPlan): ProgressLine.Shown<Progress> => {
+      const own = ProgressLine.ofTest(plan)
+      return { ...own, describe: (now) => `${own.describe(now)}; ${done()} of ${runs.length} done` }
+    },
 
     /** Stops the remaining runs. The links `latest` then follow the order of `outcomes`, whichever run ended last. */
     finish: Effect.fnUntraced(function* (outcomes: ReadonlyArray<RunOutcome>) {
