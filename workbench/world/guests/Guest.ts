@@ -92,10 +92,11 @@ export const run = Effect.fnUntraced(function* (program: Program, place: Place) 
   const transport = yield* Transport
   const ended = yield* Deferred.make<never, string>()
   const end = (how: string) => void Deferred.doneUnsafe(ended, Effect.fail(how))
+  const decode = Stdout.makeDecoder(place.id, place.exists)
   const send = (line: string) =>
     line.trim() === ""
       ? undefined
-      : Result.match(Stdout.decodeLine(place.id, line, place.exists), {
+      : Result.match(decode(line), {
           onSuccess: (message) => void transport.sendUnsafe(message),
           onFailure: (problem) => {
             place.printed.refused ??= line

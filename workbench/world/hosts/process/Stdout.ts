@@ -10,6 +10,34 @@ import { isClient } from "../../../record/isClient.ts"
 import { withoutColours } from "../NodeHost.ts"
 
 /**
+ * Returns {@link decodeLine} for the lines of one process. It also explains a request that lacks the node's name
+ * because it was sent before `init`.
+ */
+export const makeDecoder = (id: NodeId, exists?: (name: NodeId) => boolean) => {
+  let hasAnsweredInit = false
+  return (line: string): Result.Result<Message, string> => {
+    const decoded = decodeLine(id, line, exists)
+    if (Result.isSuccess(decoded)) {
+      hasAnsweredInit ||= decoded.success.body["type"] === "init_ok"
+      return decoded
+    }
+    return !hasAnsweredInit && isNamelessRequest(id, line) ? Result.fail(`${decoded.failure}. ${beforeInit}`) : decoded
+  }
+}
+
+const beforeInit = "It had not answered init yet, so it may not know its name. Start timers in the handler of init."
+
+/** Whether a line is a message that answers no request, and whose `src` is not the name of its node. */
+const isNamelessRequest = (id: NodeId, line: string): boolean => {
+  const json = Result.getOrUndefined(Result.try((): unknown => JSON.parse(line)))
+  if (!Predicate.isObject(json) || !Predicate.isObject(json["body"]) || upperCaseKeys(json) !== undefined) {
+    return false
+  }
+  const { in_reply_to: request, type } = json["body"]
+  return json["src"] !== id && "dest" in json && !request && type !== "init_ok" && type !== "init"
+}
+
+/**
  * Decodes a line as a message. Fails with the problem, as the end of a sentence about the node.
  *
  * Like Maelstrom, it accepts only `src`, `dest`, `body` and an optional integer `id` in the envelope, and any object as

@@ -1,6 +1,10 @@
 import { assert, layer } from "@effect/vitest"
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Effect } from "effect"
+import { Effect, FileSystem } from "effect"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { withoutThreads } from "../../../support/cli/withoutThreads.ts"
+import { programNamed } from "../../../support/nodes/programs.ts"
 import { awaitGone } from "../../../support/world/hosts/processCluster.ts"
 import { testOf } from "../../../support/nodes/wrong/process/testOf.ts"
 
@@ -31,6 +35,26 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers test --bin", (
         stdout: "",
         stderr: `glomers: challenge 1, seed 0: ${problem}\n`
       })
+    })
+  )
+
+  it.effect("shows the init of a node that crashes before the first operation, and keeps the run", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      const program = programNamed("crashes-after-init")
+      const { code, stderr } = yield* invoke(["test", "2", "--bin", program, "--node-count", "2", "--out", out])
+      assert.strictEqual(code, 2)
+      assert.match(stderr, /: n0 was ended by SIGSEGV, .*\n.* -g -fsanitize=address/)
+      assert.match(stderr, /→ n0 +init .*"n0", "n1".*(⇒ ok|\n.* init_ok)\n[^]*\nThe run and its logs are in /)
+      assert.isTrue(yield* (yield* FileSystem.FileSystem).exists(`${out}/latest/results.json`))
+    })
+  )
+
+  it.effect.each(["--no-shrink", "--simulated"])("says that a node sends before it knows its name: %s", (flag) =>
+    Effect.gen(function* () {
+      const { code, stderr } = yield* withoutThreads(yield* temporaryDirectory)(testOf("sends-before-init", flag))
+      assert.strictEqual(code, 2)
+      assert.match(stderr, /src is missing: .*\}\. It had not answered init yet, so it may not know its name\. Start /)
     })
   )
 

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
-import { decodeLine, Unfinished } from "../../../../world/hosts/process/Stdout.ts"
+import { decodeLine, makeDecoder, Unfinished } from "../../../../world/hosts/process/Stdout.ts"
 
 const decode = (line: string) => decodeLine(NodeId.make("n0"), line)
 
@@ -29,6 +29,23 @@ describe("ProcessOutput", () => {
       const line = `{"src":"n0","dest":"c1","body":${body}}`
       assert.strictEqual(JSON.stringify(Result.getOrThrow(decode(line))), line)
     }
+  })
+
+  it("blames a missing name on init only for a request that is sent before the reply to init", () => {
+    const isBlamed = (...lines: ReadonlyArray<string>) =>
+      Result.match(lines.map(makeDecoder(NodeId.make("n0"))).at(-1)!, {
+        onSuccess: () => assert.fail("the line was accepted"),
+        onFailure: (problem) => problem.includes("It had not answered init yet")
+      })
+    for (const src of ["", '"src":null,', '"src":"",', '"src":"undefined",']) {
+      const request = `{${src}"dest":"seq-kv","body":{"type":"read","msg_id":1}}`
+      assert.isTrue(isBlamed(request))
+      assert.isFalse(isBlamed('{"src":"n0","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}', request))
+      assert.isFalse(isBlamed(`{${src}"dest":"c0","body":{"type":"init_ok","in_reply_to":1}}`))
+    }
+    assert.isFalse(isBlamed('{"src":"n0","body":{"type":"read"}}'))
+    assert.isFalse(isBlamed('{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1}}'))
+    assert.isFalse(isBlamed("starting"))
   })
 
   it("keeps numbers as they were written", () => {
