@@ -88,7 +88,7 @@ export default defineConfig({
     execArgv: ["--experimental-vm-modules", "--experimental-import-meta-resolve"],
     // Tests share no state, and a worker per file would load Effect 120 times.
     isolate: false,
-    setupFiles: ["test/support/propertySeed.ts"],
+    setupFiles: ["test/support/propertySeed.ts", ...(hasWorkbench ? ["workbench/test/support/failOnDefects.ts"] : [])],
     projects: projects.map((test) => ({ extends: true, test }))
   }
 })

@@ -4,6 +4,7 @@ import { found } from "../checkers/findings/Finding.ts"
 import * as Silences from "../checkers/Silences.ts"
 import { isClientOperation, nodeName } from "../record/History.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
+import * as Defects from "../data/Defects.ts"
 import { truncate } from "../data/DisplayText.ts"
 import { fatalToThread, isException } from "../data/Exceptions.ts"
 import type { TestOptions } from "./TestOptions.ts"
@@ -17,13 +18,39 @@ export const judgeWithEvidence = (workload: AnyWorkload, options: TestOptions, r
 /** Selects the proofs for a result. The record of a stored run may lack the messages. */
 export const withEvidence = (...judged: Parameters<typeof explaining>) => Evidence.finish(explaining(...judged))
 
-/** {@link withEvidence} with a pause before each proof, see `Evidence.selecting`. */
-export function* explaining(
+/** A verdict with its proofs. */
+interface Judgement {
+  readonly result: TestResult<any>
+  readonly anomalies: ReadonlyArray<Evidence.Evidence>
+  readonly warnings: ReadonlyArray<Evidence.Evidence>
+  readonly remarks: ReadonlyArray<string>
+  readonly traffic?: Evidence.Evidence
+}
+
+/**
+ * {@link withEvidence} with a pause before each proof, see `Evidence.selecting`. After a defect, the problems have no
+ * steps, and a remark says why.
+ */
+export function* explaining(...judged: Parameters<typeof proving>): Generator<string, Judgement> {
+  try {
+    return yield* proving(...judged)
+  } catch (defect) {
+    const [, , , result] = judged
+    return {
+      result,
+      warnings: Evidence.unexplained(result.warnings),
+      anomalies: Evidence.unexplained(result.anomalies),
+      remarks: [Defects.report("Explaining the verdict", defect)]
+    }
+  }
+}
+
+function* proving(
   workload: AnyWorkload,
   options: TestOptions,
   record: Omit<TestRecord, "journal"> & Partial<Pick<TestRecord, "journal">>,
   result: TestResult<any>
-) {
+): Generator<string, Judgement> {
   const run = { ...record, ...options, workload }
   const excess = result.limits.flatMap(({ id, limit, measured, ok }) =>
     ok || id !== "serverMessagesPerOperation" || measured === undefined || record.stopped

@@ -2,6 +2,7 @@
 import { Array, Cause, Duration, Effect, Order } from "effect"
 import { isUntested } from "../checkers/findings/Finding.ts"
 import type { Verdict } from "../checkers/Verdict.ts"
+import * as Defects from "../data/Defects.ts"
 import * as Causes from "../explain/Causes.ts"
 import * as Evidence from "../explain/Evidence.ts"
 import * as Intervention from "../world/faults/Intervention.ts"
@@ -60,7 +61,12 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
   }
   const once = (options: TestOptions) =>
     execute({ ...plan, options }).pipe(
-      Effect.map((record) => runOf(options, record, judge(workload, options, record, { strict }))),
+      Effect.flatMap((record) =>
+        Effect.sync(() => runOf(options, record, judge(workload, options, record, { strict }))).pipe(
+          // The search goes on without this run, so only the tests see the line.
+          Effect.tapDefect((defect) => Effect.sync(() => Defects.report("Judging a smaller run", defect)))
+        )
+      ),
       // A node failure is a different bug.
       Effect.catchCause((cause) =>
         Cause.hasInterrupts(cause) ? Effect.interrupt : Effect.succeed({ options, record, anomalies: [] })

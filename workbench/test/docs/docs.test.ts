@@ -2,6 +2,7 @@ import { existsSync, globSync, readdirSync, readFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Effect, Semaphore } from "effect"
+import { watched } from "../support/defects.ts"
 import { go } from "../../testbed/Toolchains.ts"
 import * as Share from "../gate/Share.ts"
 import * as Markdown from "../support/docs/Markdown.ts"
@@ -124,7 +125,7 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
               return yield* run(cwd, shortened(command))
             })
             const { code, stderr, stdout } = yield* once(line, isRealTime(line) ? ending : cores.withPermit(ending))
-            printed += stdout + stderr
+            printed += watched(stdout + stderr)
             // Each line has a shell of its own, which forgets `cd`.
             cwd = join(cwd, /&& cd (\S+)$/.exec(line)?.[1] ?? "")
             // Readers replace a file of the template by one of the page.

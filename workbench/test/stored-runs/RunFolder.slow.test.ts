@@ -25,7 +25,7 @@ layer(NodeServices.layer)("the store", (it) => {
         return { timeNanos: 0, event: "recv", message: answer, size: 0 }
       })
       const large = { history: recorder.history, journal, originNanos: 0, logs: {} }
-      yield* RunFolder.writeFiles(folder, large, {})
+      yield* RunFolder.writeRecord(folder, large)
       assert.includeMembers(yield* fs.readDirectory(folder), ["history.jsonl.zst", "history.txt", "messages.jsonl.zst"])
       assert.match(yield* fs.readFileString(path.join(folder, "history.txt")), /\t\(100 values\)\n$/)
       const loaded = yield* load(path.join(folder, "history.jsonl"))

@@ -9,6 +9,7 @@ import * as CommandLine from "../../../cli/CommandLine.ts"
 import * as ExitCode from "../../../cli/process/runMain.ts"
 import { reported } from "../../../cli/process/runMain.ts"
 import { CpuTime } from "../../../world/time/CpuTime.ts"
+import { watched } from "../defects.ts"
 import { withoutNotes } from "./withoutNotes.ts"
 
 /** The output and exit code of `glomers` with these arguments and this environment. */
@@ -36,4 +37,4 @@ export const invoke = Effect.fnUntraced(
 /** Like `invoke`, with searches that never run out of CPU time, so the speed of this machine does not matter. */
 export const invokeSearch = (args: ReadonlyArray<string>) => Effect.provideService(invoke(args), CpuTime, () => 0)
 
-const text = (lines: ReadonlyArray<unknown>) => lines.map((line) => `${line}\n`).join("")
+const text = (lines: ReadonlyArray<unknown>) => watched(lines.map((line) => `${line}\n`).join(""))

@@ -3,6 +3,7 @@ import { spawn } from "node:child_process"
 import * as NodeStream from "@effect/platform-node/NodeStream"
 import { Array, Deferred, Effect, Queue, Schedule, Schema, Stream } from "effect"
 import { Message } from "../../../../src/protocol/Message.ts"
+import { watched } from "../defects.ts"
 import { Bundle } from "./Bundle.ts"
 import { withoutNotes } from "./withoutNotes.ts"
 
@@ -33,6 +34,7 @@ export const start = Effect.fnUntraced(function* (
   let stderr = ""
   child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text))
   child.stderr.on("close", () => {
+    watched(stderr)
     const end = () => Deferred.doneUnsafe(ending, Effect.succeed({ code: child.exitCode ?? undefined, stderr }))
     if (child.exitCode === null && child.signalCode === null) {
       child.once("exit", end)
@@ -44,7 +46,7 @@ export const start = Effect.fnUntraced(function* (
   const lines = yield* NodeStream.fromReadable({
     evaluate: () => child.stdout,
     onError: (cause) => new Error("stdout cannot be read", { cause })
-  }).pipe(Stream.decodeText(), Stream.splitLines, Stream.toQueue({ capacity: 1 }))
+  }).pipe(Stream.decodeText(), Stream.splitLines, Stream.map(watched), Stream.toQueue({ capacity: 1 }))
 
   return {
     /** Writes text to stdin without waiting until it is read. */
