@@ -64,6 +64,7 @@ const planOf = (seed: number, mode: Mode): TestPlan => {
 }
 
 const examine = Effect.fnUntraced(function* (plan: TestPlan, directory: string) {
+  const fileSystem = yield* FileSystem.FileSystem
   // Each reading of this clock takes some seconds, so shrinking tries the same few runs on every machine.
   let millis = 0
   const outcome = yield* RunOutcome.fromRun(
@@ -72,7 +73,9 @@ const examine = Effect.fnUntraced(function* (plan: TestPlan, directory: string) 
   const isJudged = RunOutcome.isJudged(outcome)
   const verdict = isJudged ? TestReport.verdict(outcome) : "node failed"
   const folder = isJudged ? outcome.stored : outcome.remains?.stored
-  const stored = folder === undefined ? undefined : yield* inspect(folder)
+  // A node that fails before the first operation leaves an empty history, which `check` refuses.
+  const isEmpty = folder === undefined || Number((yield* fileSystem.stat(`${folder}/history.jsonl`)).size) === 0
+  const stored = isEmpty ? undefined : yield* inspect(folder)
   const texts = [
     isJudged ? FailureText.details(outcome) : outcome.description,
     ReportTable.table([outcome]),

@@ -1,5 +1,6 @@
 /** Draws a cycle of transactions, with an arrow to each transaction from the transaction that must precede it. */
 import type { PictureOf } from "../../../checkers/Verdict.ts"
+import * as JsonValue from "../../../data/JsonValue.ts"
 import type { Operation } from "../../../record/History.ts"
 
 type Step = PictureOf<"dependencies">["steps"][number]
@@ -77,9 +78,9 @@ const contentOf = (entry: number, operation: Operation | undefined, keys: Readon
   const value: ReadonlyArray<unknown> = Array.isArray(operation?.value) ? operation.value : []
   const shown = value.slice(0, maxLines).map((part) => {
     const [f, key, what] = Array.isArray(part) ? (part as ReadonlyArray<unknown>) : []
-    const whole = `${String(f)} ${String(key)} ${f === "r" ? "=" : "←"} ${JSON.stringify(what)}`
+    const whole = `${JsonValue.label(f)} ${JsonValue.label(key)} ${f === "r" ? "=" : "←"} ${JSON.stringify(what)}`
     const text = whole.length > 30 ? `${whole.slice(0, 12)}…${whole.slice(-17)}` : whole
-    return { text, isRelevant: keys.includes(String(key)) }
+    return { text, isRelevant: keys.includes(JsonValue.label(key)) }
   })
   const left = value.length - maxLines
   const lines = left > 0 ? [...shown, { text: `and ${left} more`, isRelevant: false }] : shown

@@ -2,6 +2,7 @@
 import { type Signal, useSignal } from "@preact/signals"
 import { useEffect, useMemo } from "preact/hooks"
 import * as Finding from "../../../checkers/findings/Finding.ts"
+import { label } from "../../../data/JsonValue.ts"
 import { ClusterView } from "../../views/ClusterView.tsx"
 import * as Conclusion from "../../data/Conclusion.ts"
 import * as Wiring from "../../data/Wiring.ts"
@@ -207,7 +208,7 @@ const Knowledge = ({ data }: Props) => {
           <summary>What is missing</summary>
           {lacking.map(({ lacks, node }) => (
             <p key={node} class="missing">
-              <b>{node}</b> lacks {lacks.slice(0, maxListed).join(", ")}
+              <b>{node}</b> lacks {lacks.slice(0, maxListed).map(label).join(", ")}
               {lacks.length > maxListed && ` and ${lacks.length - maxListed} more`}
             </p>
           ))}

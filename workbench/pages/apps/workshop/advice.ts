@@ -3,6 +3,7 @@
  * question. The workbench's own messages are for authors in any language.
  */
 import { javascriptLanguage } from "@codemirror/lang-javascript"
+import { decode } from "../../../data/Bodies.ts"
 import type { Evidence } from "../../../explain/Evidence.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
 import { bodyLength } from "../../data/PageData.ts"
@@ -190,22 +191,22 @@ const untypedIn = (data: Data): string | undefined => {
 const unheardIn = (data: Data, code: string): string | undefined => {
   // A type in a variable cannot be read from the code.
   const sent = /\.on\(\s*[^\s"'`]/.test(code) ? [] : newsIn(data)
-  const types = [...sent.map(fieldsIn), ...unsupportedIn(data)]
+  const types = [...sent.map((text) => decode(fieldsIn(text))), ...unsupportedIn(data)]
     .map(({ type }) => type)
-    .filter((type) => typeof type === "string")
+    .filter((type) => type !== "")
   const unheard = types.find((type) => handlerOf(code, type) === "")
   return unheard && noHandler(unheard)
 }
 
 /** The bodies of the requests that a node refused as not supported. */
 const unsupportedIn = ({ messages: { body, dest, src }, nodeCount }: Data) => {
-  const bodies = body.map(fieldsIn)
+  const bodies = body.map((text) => decode(fieldsIn(text)))
   const refused = new Set(
-    bodies.flatMap(({ code, in_reply_to }, at) =>
-      code === notSupported && src[at]! < nodeCount ? `${dest[at]} ${src[at]} ${in_reply_to}` : []
+    bodies.flatMap(({ error, inReplyTo }, at) =>
+      error?.code === notSupported && src[at]! < nodeCount ? `${dest[at]} ${src[at]} ${inReplyTo}` : []
     )
   )
-  return bodies.filter(({ msg_id }, at) => msg_id !== undefined && refused.has(`${src[at]} ${dest[at]} ${msg_id}`))
+  return bodies.filter(({ id }, at) => id !== undefined && refused.has(`${src[at]} ${dest[at]} ${id}`))
 }
 
 /** Says that a transaction came back with too few steps, if the proof is about a single one. */
@@ -239,8 +240,8 @@ const formOf = ({ messages }: Evidence, code: string): string | undefined => {
   if (answer === undefined) {
     return undefined
   }
-  const { in_reply_to: _, type, ...fields } = answer.message.body
-  const asked = String(type).replace(/_ok$/, "")
+  const { fields, type } = decode(answer.message.body)
+  const asked = type.replace(/_ok$/, "")
   if (Object.keys(fields).length === 0) {
     const handler = handlerOf(code, asked)
     if (hasOneParameter.test(handler)) {
@@ -274,12 +275,12 @@ const refusalIn = (
 ): string | undefined => {
   const error = body
     .filter((_, index) => src[index]! < nodeCount && parties[dest[index]!]!.startsWith("c"))
-    .map(fieldsIn)
-    .find(({ code, text, type }) => type === "error" && Boolean(text) && (wanted === undefined || code === wanted))
+    .flatMap((text) => decode(fieldsIn(text)).error ?? [])
+    .find(({ code, text }) => text !== "" && (wanted === undefined || code === wanted))
   if (error === undefined) {
     return undefined
   }
   const question =
-    error["code"] === notSupported ? "." : ": node.call throws this error. How could the function go on after it?"
-  return `Requests fail with “${error["text"]}”${question}`
+    error.code === notSupported ? "." : ": node.call throws this error. How could the function go on after it?"
+  return `Requests fail with “${error.text}”${question}`
 }
