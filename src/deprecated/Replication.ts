@@ -8,6 +8,6 @@ import { withAnyTimers } from "./withAnyTimers.ts"
 
 /** Joins the replication of the log called `name`. It ends with the scope, and uses the context's `Timers`, if any. */
 export const make = <A, S = never>(
-  options: Replication.Options<A, S>
+  options: Replication.Options<A, S, unknown>
 ): Effect.Effect<Replication.ConditionalReplication<A>, StorageError, Node | Storage | Scope.Scope> =>
   withAnyTimers(Replication.make(options))

@@ -12,7 +12,7 @@ import { maxJsonDepth, maxValueDepth } from "./Limits.ts"
  */
 const nested = (levels: number) =>
   Schema.Any.check(
-    Schema.makeFilter((value) => isJson(value, levels) || (hasInexactNumber(value, levels) ? inexactNumber : false), {
+    Schema.makeFilter((value) => isJson(value, levels) || faultOf(value, levels), {
       expected: `JSON value of at most ${levels} levels`
     })
   ) as unknown as Schema.Codec<Schema.Json>
@@ -40,16 +40,37 @@ const areJson = (values: ReadonlyArray<unknown>, levels: number): boolean => {
   return true
 }
 
-/** Whether a value contains a number that `parseJson` could not represent, such as `1e400`. */
-const hasInexactNumber = (value: unknown, levels: number): boolean =>
-  typeof value === "number"
-    ? !Number.isFinite(value)
-    : typeof value === "object" &&
-      value !== null &&
-      levels > 0 &&
-      itemsOf(value).some((item) => hasInexactNumber(item, levels - 1))
+/** The path to a part of a value that is not JSON, and the reason why it is not. */
+interface Fault {
+  readonly path: ReadonlyArray<string | number>
+  readonly issue: string
+}
 
-const inexactNumber = "Expected numbers within the range of a double, and before Node 21 within its precision"
+/** The first part of a value that is not JSON. False if that part is only too deep, and undefined if there is none. */
+export const faultOf = (value: unknown, levels: number): Fault | false | undefined => {
+  if (typeof value !== "object" || value === null || !(Array.isArray(value) || isPlain(value))) {
+    return isJson(value, 1) ? undefined : { path: [], issue: issueOf(value) }
+  }
+  if (levels === 0) {
+    return false
+  }
+  for (const [key, item] of Array.isArray(value) ? value.entries() : Object.entries(value)) {
+    const fault = faultOf(item, levels - 1)
+    if (fault !== undefined) {
+      return fault && { ...fault, path: [key, ...fault.path] }
+    }
+  }
+  return undefined
+}
+
+const issueOf = (value: unknown): string => {
+  if (typeof value === "number" && !Number.isNaN(value)) {
+    // `parseJson` returns an infinite number for one that it cannot represent, such as `1e400`.
+    return "Expected finite numbers within the range of a double, and before Node 21 within its precision"
+  }
+  const kind = typeof value === "object" ? `an instance of ${value?.constructor?.name}` : `a ${typeof value}`
+  return `Expected JSON, got ${value === undefined || Number.isNaN(value) ? value : kind}`
+}
 
 /** The values in an array or a plain object. Any other object yields `[undefined]`, so that it fails the JSON check. */
 const itemsOf = (value: object): ReadonlyArray<unknown> =>

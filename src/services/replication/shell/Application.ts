@@ -1,6 +1,7 @@
 /** The application's side of a replica: translates between its typed callbacks and the JSON that the protocol moves. */
-import { Cause, Exit, Function, Schema } from "effect"
+import { Cause, Exit, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
+import * as JsonCodec from "../../../protocol/JsonCodec.ts"
 import type { NodeId } from "../../../protocol/NodeId.ts"
 import { explain } from "../../../protocol/Text.ts"
 import type { LogName } from "../replica/Gossip.ts"
@@ -25,12 +26,15 @@ export interface Application<A> {
 }
 
 export const make = <A, S>(
-  { deliver, item, placeholder, retire, settle, snapshots }: Options<A, S>,
+  { deliver, item, name, placeholder, retire, settle, snapshots }: Options<A, S, unknown>,
   nodeIds: ReadonlyArray<NodeId>
 ): Application<A> => {
-  const encode = Schema.encodeUnknownSync(item)
-  const decode = Schema.decodeUnknownExit(item)
-  const state = listOf(snapshots?.element ?? Schema.Never) as Schema.Codec<ReadonlyArray<S>, Items>
+  const encode = Schema.encodeUnknownSync(JsonCodec.of(item))
+  const decode = Schema.decodeUnknownExit(JsonCodec.of(item))
+  const element: Schema.Codec<S, unknown> = snapshots?.element ?? Schema.Never
+  const state = JsonCodec.listOf(element)
+  const encodeSnapshot = JsonCodec.snapshotEncoder(name, element)
+  const subject = `an item of "${name}"`
 
   const originOf = ([index, incarnation]: LogName): Origin => ({ node: nodeIds[index]!, incarnation })
   const merge = (elements: Items): void => snapshots?.merge(Schema.decodeUnknownSync(state)(elements))
@@ -58,7 +62,7 @@ export const make = <A, S>(
 
   return {
     originOf,
-    encode: (item) => checkJson(encode(item)),
+    encode: (item) => JsonCodec.naming(subject, () => checkJson(encode(item))),
     apply: (action) => {
       if (action._tag === "Merge") {
         merge(action.elements)
@@ -70,7 +74,7 @@ export const make = <A, S>(
       return action._tag === "Deliver" ? deliverAll(action) : []
     },
     observesSettling: retire !== undefined || settle !== undefined,
-    take: () => Schema.encodeUnknownSync(state)(snapshots?.take() ?? []),
+    take: () => encodeSnapshot(snapshots?.take() ?? []),
     merge,
     refusalOf: (elements) => {
       const decoded = Schema.decodeUnknownExit(state)(elements)
@@ -80,6 +84,3 @@ export const make = <A, S>(
 }
 
 const checkJson = Schema.decodeUnknownSync(Json)
-
-/** The schema of a list of elements. It is memoised, so it is compiled once for all nodes of a process. */
-const listOf = Function.memoize((element: Schema.Codec<unknown, Schema.Json>) => Schema.Array(element))

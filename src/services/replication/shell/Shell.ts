@@ -49,7 +49,7 @@ export interface Shell<A> {
 
 /** Starts a replica, which runs until the scope closes. */
 export const make = Effect.fnUntraced(function* <A, S>(
-  options: Options<A, S>
+  options: Options<A, S, unknown>
 ): Effect.fn.Return<Shell<A>, StorageError, Node | Storage | Timers | Scope.Scope> {
   const { name, repair = RepairPolicy.standard } = options
   const node = yield* Node
@@ -171,7 +171,7 @@ type Action = AtomicStep.Action
 type Send = Extract<Action, { _tag: "Send" }>
 
 export const settingsOf = <A, S>(
-  options: Options<A, S>,
+  options: Options<A, S, unknown>,
   { id, nodeIds }: Pick<Node["Service"], "id" | "nodeIds">,
   durability: DurabilityLevel,
   limits: NodeLimits

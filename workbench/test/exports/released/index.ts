@@ -2,6 +2,7 @@
 export type * as checkpoint from "./checkpoint.ts"
 export type * as counter from "./counter.ts"
 export type * as customWorkload from "./customWorkload.ts"
+export type * as folds from "./folds.ts"
 export type * as gossip from "./gossip.ts"
 export type * as judge from "./judge.ts"
 export type * as lock from "./lock.ts"
