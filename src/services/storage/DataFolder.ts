@@ -1,0 +1,74 @@
+/** The folder of one node in the directory that `--data-dir` names. */
+import { Effect, FileSystem, Layer, Path, type PlatformError } from "effect"
+import { makeFolders } from "./Files.ts"
+import { Storage } from "./Storage.ts"
+import { StorageError } from "./StorageError.ts"
+
+/**
+ * The storage in the folder `<directory>/<node id>`, which is created and locked. `storageIn` is `Storage.layer` for a
+ * node that has locked its folder already.
+ */
+export const layer = (
+  directory: string,
+  node: string,
+  storageIn = Storage.layerLocked
+): Layer.Layer<Storage, StorageError, FileSystem.FileSystem | Path.Path> =>
+  Layer.unwrap(
+    Effect.gen(function* () {
+      const folder = yield* pathOf(directory, node)
+      yield* Effect.mapError(create(folder), StorageError.because)
+      return Layer.provide(Layer.effect(Storage, Effect.map(Storage, reporting)), storageIn(folder))
+    })
+  )
+
+/** The path of a node's folder. The node's id is escaped, since it may have characters that a name must not have. */
+export const pathOf = (directory: string, node: string): Effect.Effect<string, never, Path.Path> =>
+  Effect.map(Path.Path, (path) => path.join(directory, encodeURIComponent(node).replace(/^\./, "%2E")))
+
+/** Creates a folder and its parents. Each is synced, so a power failure does not remove it with its content. */
+export const create = Effect.fnUntraced(function* (
+  folder: string
+): Effect.fn.Return<void, PlatformError.PlatformError, FileSystem.FileSystem | Path.Path> {
+  const fileSystem = yield* FileSystem.FileSystem
+  const parent = (yield* Path.Path).dirname(folder)
+  if (!(yield* fileSystem.exists(parent))) {
+    yield* create(parent)
+  }
+  yield* makeFolders(folder)
+  yield* Effect.scoped(Effect.flatMap(fileSystem.open(parent), ({ sync }) => sync))
+})
+
+/** Logs when the disk begins to fail, and when it works again. Thousands of requests may fail in between. */
+const reporting = (storage: Storage["Service"]): Storage["Service"] => {
+  let isFailing = false
+  const report = (fails: boolean, text: string) =>
+    Effect.suspend(() => {
+      if (fails === isFailing) {
+        return Effect.void
+      }
+      isFailing = fails
+      return fails ? Effect.logError(text) : Effect.logInfo(text)
+    })
+  const watched = (written: Effect.Effect<void, StorageError>) =>
+    written.pipe(
+      Effect.tapError(({ text }) => report(true, text)),
+      Effect.tap(() => report(false, "the disk works again"))
+    )
+  return Storage.of({
+    open: (name, record) =>
+      Effect.map(storage.open(name, record), ({ log, recovered }) => ({
+        recovered,
+        log: {
+          append: log.append,
+          sync: watched(log.sync),
+          replace: (records) => watched(log.replace(records)),
+          get length() {
+            return log.length
+          },
+          get size() {
+            return log.size ?? 0
+          }
+        }
+      }))
+  })
+}
