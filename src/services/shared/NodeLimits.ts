@@ -132,3 +132,9 @@ export const makeLimits = (
 }
 
 export const defaultLimits: NodeLimits = makeLimits()
+
+/**
+ * The limits in a user's tests, with which a few dozen commands reach an application's snapshots. They only make a node
+ * take and fetch snapshots sooner, and refuse nothing.
+ */
+export const earlySnapshots: NodeLimits = makeLimits({ journalRecords: 8, raftSnapshotEntries: 8, repairedItems: 8 })

@@ -1,20 +1,25 @@
-/** The test node of the package, with `strict` and with Maelstrom's stores, which `peers` play. */
+/** The test node of the package, with `strict`, the limits of a real node, and Maelstrom's stores, which `peers` play. */
 import { Context, Deferred, Effect, Layer, type Scope } from "effect"
 import * as NodeProgram from "../../../src/services/node/NodeProgram.ts"
 import type { Services } from "../../../src/services/node/NodeProgram.ts"
 import * as Public from "../../../src/services/node/TestNode.ts"
+import { defaultLimits, makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 export type TestNode<E = never> = Public.TestNode<E>
 
 const stores = NodeProgram.layerMaelstrom
 
+/** The package's test node replaces only the object `defaultLimits`, and keeps an equal one. */
+const withRealLimits = Effect.updateService(NodeLimits, (limits) => (limits === defaultLimits ? realLimits : limits))
+const realLimits = makeLimits()
+
 /** Runs a node, which waits for its `init`. */
 export const run = <E>(layer: NodeProgram.NodeLayer<E>, options?: Public.Options) =>
-  Public.run(layer, { stores, strict: true, ...options })
+  withRealLimits(Public.run(layer, { stores, strict: true, ...options }))
 
 /** Runs a node, and initialises it. */
 export const start = <E>(layer: NodeProgram.NodeLayer<E>, options?: Public.Options) =>
-  Public.start(layer, { stores, strict: true, ...options })
+  withRealLimits(Public.start(layer, { stores, strict: true, ...options }))
 
 /** Runs a node without handlers, and returns the services that its layer receives. */
 export const services = Effect.fnUntraced(function* (

@@ -10,12 +10,13 @@ import * as TestReport from "../../plan/TestReport.ts"
 import { unmet, whyUnmet } from "../../world/faults/ChosenMessages.ts"
 import * as Intervention from "../../world/faults/Intervention.ts"
 import * as FailedTest from "./FailedTest.ts"
+import * as NodeSettings from "./NodeSettings.ts"
 import * as RealWork from "./RealWork.ts"
 import * as SeededTest from "./SeededTest.ts"
 import * as Switches from "./Switches.ts"
 
 /** The test, and its seeds. */
-export interface Options extends Omit<JudgedTest.Settings, "seed">, SeededTest.Options {}
+export interface Options extends Omit<JudgedTest.Settings, "seed">, NodeSettings.Options, SeededTest.Options {}
 
 /** {@link Options}, whose interventions may be a text. */
 export interface Input extends Omit<Options, "interventions"> {
@@ -53,14 +54,15 @@ export const simulate = Object.assign(SeededTest.withVariants(definedBy), {
 /** The test with one seed. Its errors are formatted for Vitest. */
 export const run = Effect.fnUntraced(function* (
   nodes: Nodes,
-  { interventions, ...rest }: Input & { readonly seed: string },
+  { durability, interventions, ...rest }: Input & { readonly seed: string },
   context: FailedTest.TestContext
 ) {
   const chosen = Predicate.isString(interventions) ? Intervention.parseOrThrow(interventions) : interventions
   const settings = { ...rest, ...(chosen && { interventions: chosen }) }
   const { seed } = settings
   const again = FailedTest.command(seed, context)
-  const simulation = JudgedTest.run(nodes, settings)
+  const measuresCost = settings.limits !== undefined
+  const simulation = JudgedTest.run(NodeSettings.apply(nodes, { durability }, { measuresCost }), settings)
   const real = yield* RealWork.runNodes(nodes, simulation, ({ result }) => !result.valid)
   const judged = yield* real.exit.pipe(
     Effect.mapError((failed) => {

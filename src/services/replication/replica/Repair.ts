@@ -21,7 +21,7 @@ import type { Peer } from "./Progress.ts"
 import { nameOf, type Scheduled } from "./ReplicaEvent.ts"
 import * as Reports from "./Reports.ts"
 import * as Settling from "./Settling.ts"
-import { needsSnapshot } from "./Truncation.ts"
+import { limitRepair, needsSnapshot } from "./Truncation.ts"
 
 export interface Replica extends Offers.Replica, Idle.Replica {
   readonly repair: {
@@ -113,6 +113,7 @@ export const onAsk = (replica: Replica, peer: Peer, { isAnnounced = false, when 
   const { logs } = replica
   // If the peer has just announced an offer or a snapshot, asking it again would only repeat that announcement.
   const ask = !isAnnounced && Logs.isBehind(logs, peer.have) ? [askIfDifferent] : []
+  limitRepair(replica, peer)
   if (needsSnapshot(replica, peer)) {
     return Reports.send(replica, peer, [], [{ _tag: "Answer", dropped: logs.all.map(({ start }) => start) }, ...ask])
   }

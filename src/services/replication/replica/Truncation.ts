@@ -2,7 +2,7 @@
  * Drops items from memory, without which a node's memory would grow with every item. An item is dropped once it is
  * _stable_, which means that all nodes have it, or once its log is too long. `Snapshots` helps a peer that lacks it.
  */
-import { type Common, peersOf } from "./Common.ts"
+import { type Common, peersOf, reportedCount, roleOf } from "./Common.ts"
 import * as Logs from "./Logs.ts"
 import type { Peer, Report } from "./Progress.ts"
 
@@ -67,6 +67,21 @@ export const limit = ({ now, settings: { hasSnapshots, limits }, truncation }: R
   const allowance = isServing ? truncation.snapshotCharacters : 0
   if (hasSnapshots && limits.markIfReached("retainedCharacters", log.characters - allowance)) {
     Logs.shorten(log, limits.retainedCharacters / 2)
+  }
+}
+
+/** The maximum number of items of one log that a peer is sent to catch up. Only `earlySnapshots` sets a maximum. */
+const sizes = { repairedItems: Infinity }
+
+/** Drops old items if a peer lacks more than `repairedItems`, so it gets a snapshot. Items to relay are kept. */
+export const limitRepair = (replica: Common, peer: Peer): void => {
+  const { hasSnapshots, limits } = replica.settings
+  const { repairedItems } = limits.including(sizes)
+  for (const log of hasSnapshots && repairedItems < Infinity ? replica.logs.all : []) {
+    const first = (roleOf(replica).relays ? log.pushed : reportedCount(replica, log.position)) - repairedItems
+    if ((peer.have[log.position] ?? 0) < first) {
+      Logs.drop(log, first)
+    }
   }
 }
 
