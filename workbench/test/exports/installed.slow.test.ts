@@ -166,7 +166,7 @@ it("is loaded", () => {})`
       const { folder } = yield* Project
       assert.match(
         yield* run(folder, "node_modules/.bin/vitest", "run", "--no-isolate", "--exclude", "written/**"),
-        /Tests .*19 passed/
+        /Tests .*21 passed/
       )
     })
   )
