@@ -39,6 +39,10 @@ export interface Loaded {
   readonly isText: boolean
   /** Whether such a file ends without a line break, or its last entry has no value. */
   readonly mayBeCut: boolean
+  /** The indexes of the entries whose time is before the previous time in the file. */
+  readonly setbacks: ReadonlyArray<number>
+  /** Whether any entry has no time in the file. */
+  readonly lacksTimes: boolean
 }
 
 /** Like {@link load}, for a caller that reports the lines of entries. */
@@ -46,10 +50,10 @@ export const loadWithLines = Effect.fn("HistoryFile.load")(function* (
   file: string,
   options: Options
 ): Effect.fn.Return<Loaded, EntryFileError, FileSystem.FileSystem> {
-  const { add, history } = builder(options)
+  const { add, history, times } = builder(options)
   const { finish, parseLine } = HistoryText.reader((error) => Object.assign(history.at(-1)!, { error }))
   const lines = yield* EntryFile.read(file, { kind: "a history", sourceOf: processOfValue, maxDepth, parseLine, add })
-  return { history, lines, ...finish() }
+  return { history, lines, ...times, ...finish() }
 })
 
 /** Writes a history to a `.jsonl`, `.jsonl.gz` or `.jsonl.zst` file, and replaces an existing file. */
@@ -76,6 +80,8 @@ const builder = ({ isExcerpt, onlyFunction }: Options) => {
   /** The index of the first entry. Elle's examples count from 1. */
   let first: number | undefined
   let origin: bigint | undefined
+  const times = { setbacks: [] as Array<number>, lacksTimes: false }
+  let lastTime = -Infinity
 
   /** Unix nanoseconds have more than 53 bits, so they are counted from the first entry. */
   const withRelativeTime = (entry: unknown): unknown =>
@@ -100,6 +106,14 @@ const builder = ({ isExcerpt, onlyFunction }: Options) => {
       const cause = place === 0 ? ": the beginning of the history is missing" : ""
       return Result.fail(`index is ${operation.index}, expected ${place + first}${cause}`)
     }
+    if (Predicate.hasProperty(entry, "time")) {
+      if (operation.time < lastTime) {
+        times.setbacks.push(place)
+      }
+      lastTime = operation.time
+    } else {
+      times.lacksTimes = true
+    }
     if (operation.type === "invoke") {
       shareParts(operation.value, requestedReads)
       asked.set(operation.process, operation.value)
@@ -118,7 +132,7 @@ const builder = ({ isExcerpt, onlyFunction }: Options) => {
     history.push(prefix === undefined ? next : withPrefix(next, prefix))
     return prefix === undefined ? nothing : Result.succeed(prefix)
   }
-  return { history, add }
+  return { history, add, times }
 }
 
 /** The key that probably stands for `value` in an entry without a value. */

@@ -41,9 +41,10 @@ export const judgeStored = Effect.fn("judgeStored")(function* (run: StoredRun.St
   const settings = yield* StoredRun.settings(run)
   const name = yield* known(run.path, Option.getOrUndefined(given.workload ?? Option.none()), settings)
   const workload: AnyWorkload = workloads[name]
-  const { cutLine, history, isText } = yield* HistoryOfWorkload.load(file, name, {
+  const { aboutOrder, cutLine, history, isText } = yield* HistoryOfWorkload.load(file, name, {
     isExcerpt: settings.key !== undefined
   })
+  yield* remark(aboutOrder === undefined ? [] : [aboutOrder])
   if (cutLine !== undefined) {
     yield* remark([
       `${file}:${cutLine}: this last entry lacks its value or its line break, so it may have been cut. The verdict takes it as it is`
