@@ -3,6 +3,7 @@ import { Function } from "effect"
 import { decode } from "../data/Bodies.ts"
 import { maxOf, minOf } from "../data/Extremes.ts"
 import { list } from "../data/list.ts"
+import { isStandstill, periods as faultsOf } from "../record/FaultsInForce.ts"
 import { type Call, calls, type ClientBinding, entries, type History, nodeName } from "../record/History.ts"
 import { isClient } from "../record/isClient.ts"
 import * as Trace from "../record/Trace.ts"
@@ -19,7 +20,7 @@ interface Silence {
   readonly timedOut: ReadonlyArray<Call>
 }
 
-/** One sentence for each kind, with the times and the nodes. It holds whether or not a fault explains the silence. */
+/** One sentence for each kind, with the times and the nodes. It holds whether or not a fault of the network explains the silence. */
 export const remarks = (record: Trace.Source & { history: History }, binding: ClientBinding): ReadonlyArray<string> =>
   Array.from(byKind(record.history, binding), ([f, silences]) => {
     const inTime = hasLateReply(record, silences) ? " in time" : ""
@@ -67,16 +68,29 @@ export const warnings = (history: History, binding: ClientBinding, needsLeader =
 export const isTimedOut = ({ error }: { readonly error?: unknown }): boolean =>
   error === "net-timeout" || (typeof error === "string" && error.startsWith("indeterminate: timeout: no reply to "))
 
-/** The silences of each kind. The last request of a single node may just have been lost, so it is no silence. */
+/**
+ * The silences of each kind. The last request of a single node may just have been lost, so it is no silence. Neither
+ * are requests during which the node was down or paused.
+ */
 const byKind = (history: History, binding: ClientBinding): ReadonlyMap<string, ReadonlyArray<Silence>> => {
   const ended = history.some(isTimedOut) ? calls(history).filter(({ completion }) => completion !== undefined) : []
+  const standstills = ended.length === 0 ? [] : faultsOf(history).filter(isStandstill)
+  const wasRunning = ({ completion, invocation }: Call) =>
+    !standstills.some(
+      ({ from, nodes, to = Infinity }) =>
+        from <= completion!.time &&
+        to >= invocation.time &&
+        (binding.areNodesUnknown === true || nodes.includes(nodeName(invocation, binding)))
+    )
   const alike = Map.groupBy(ended, ({ invocation }) => `${invocation.f} ${nodeName(invocation, binding)}`)
   const silences = [...alike.values()].flatMap((all): Silence | [] => {
     const answeredAt = maxOf([0, ...all.filter(isAnswered).map(({ completion }) => completion!.time)])
     const [{ invocation }, timedOut] = [all[0]!, all.slice(all.findLastIndex(isAnswered) + 1)]
     const node = nodeName(invocation, binding)
     const hasSucceeded = all.some(({ completion }) => completion!.type === "ok")
-    return timedOut.length < minTimeouts ? [] : { f: invocation.f, node, answeredAt, hasSucceeded, timedOut }
+    return timedOut.filter(wasRunning).length < minTimeouts
+      ? []
+      : { f: invocation.f, node, answeredAt, hasSucceeded, timedOut }
   })
   return Map.groupBy(silences, ({ f }) => f)
 }

@@ -4,6 +4,7 @@
  */
 import { maxOf } from "../data/Extremes.ts"
 import { firstWhere } from "../data/Sorted.ts"
+import { isStandstill } from "../record/FaultsInForce.ts"
 import { isClient } from "../record/isClient.ts"
 import { arrival } from "../record/Replies.ts"
 import { bodyOf, type Traced } from "../record/Trace.ts"
@@ -70,8 +71,7 @@ const stopAfter = (run: Run, { pause, traced: first }: Waking) => {
   )
   const idle = [...busy, { from: end }].map(({ from }, at) => from - (busy[at - 1]?.to ?? failedAt))
   const wasDown = periods.some(
-    ({ effect, nodes, to = Infinity }) =>
-      ["crashed", "stopped", "paused"].includes(String(effect)) && nodes.includes(node) && to > first.sent
+    (period) => isStandstill(period) && period.nodes.includes(node) && (period.to ?? Infinity) > first.sent
   )
   return isSilent && !wasDown && idle[0]! >= 0 && maxOf(idle) >= Math.max(minIdle, 2 * pause)
     ? { ...last, rest: end - failedAt }

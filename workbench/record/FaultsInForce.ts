@@ -2,7 +2,8 @@
  * Derives from a history which faults were in force, when, and for which nodes.
  *
  * The value of a fault's entry names the effect and the nodes, such as `["paused", ["n1"]]`. So this also works for
- * stored histories and for Maelstrom's, and new kinds of faults need no change here.
+ * stored histories and for Maelstrom's, and new kinds of faults need no change here. Only Jepsen's kills and pauses
+ * have another form.
  */
 import { Predicate, Schema } from "effect"
 import { append } from "../data/MultiMap.ts"
@@ -114,6 +115,9 @@ export interface Period extends Omit<FaultInForce, "description"> {
 /** Whether a fault ends the processes of its nodes. */
 export const isOutage = ({ effect }: Period): boolean => effect === "crashed" || effect === "stopped"
 
+/** Whether a fault keeps its nodes from running. */
+export const isStandstill = (period: Period): boolean => isOutage(period) || period.effect === "paused"
+
 /** The links that a partition cuts, each from a sender to a receiver. */
 export const linksOf = ({ effect, struck }: Period): ReadonlyArray<readonly [src: string, dest: string]> =>
   Object.entries(effect === "isolated" ? (struck as readonly [unknown, Grudge])[1] : {}).flatMap(([dest, sources]) =>
@@ -153,7 +157,52 @@ export const periods = (history: History, constant?: Constant): ReadonlyArray<Pe
       found.push(periodOf(name, entry.value, asking.time, entry.time))
     }
   }
-  return found
+  const ofJepsen = killsAndPauses(history)
+  return ofJepsen.length === 0 ? found : [...found, ...ofJepsen].toSorted((left, right) => left.from - right.from)
+}
+
+/** For each of Jepsen's actions on processes, the effect that it has and the fault that it ends. */
+const onProcesses: ReadonlyMap<string, { readonly effect?: string; readonly ends?: string }> = new Map([
+  ["kill", { effect: "crashed", ends: "pause" }],
+  ["start", { ends: "kill" }],
+  ["pause", { effect: "paused" }],
+  ["resume", { ends: "pause" }]
+])
+
+/**
+ * Jepsen's kills and pauses. The result of such an action has a key for each of its nodes, such as `{"n1": "killed"}`.
+ * A node may be struck again before it has recovered, and nodes that were struck together may recover separately.
+ */
+const killsAndPauses = (history: History): ReadonlyArray<Period> => {
+  type Strike = { name: string; effect: string; node: string; from: number; struckAt: number; to?: number }
+  const strikes: Array<Strike> = []
+  const current = new Map<string, Strike>()
+  let request: Operation | undefined
+  for (const entry of history) {
+    const { f: name, process, time } = entry
+    const action = process === "nemesis" ? onProcesses.get(name) : undefined
+    if (action === undefined) {
+      continue
+    }
+    const from = request?.f === name ? request.time : time
+    request = Predicate.isObject(entry.value) ? undefined : entry
+    for (const node of request === undefined ? Object.keys(entry.value as object) : []) {
+      const ongoing = current.get(node)
+      if (ongoing !== undefined && ongoing.name === action.ends) {
+        ongoing.to = time
+        current.delete(node)
+      }
+      if (action.effect !== undefined && !current.has(node)) {
+        strikes.push({ name, effect: action.effect, node, from, struckAt: time })
+        current.set(node, strikes.at(-1)!)
+      }
+    }
+  }
+  return Array.from(Map.groupBy(strikes, ({ name, struckAt, to }) => `${name} ${struckAt} ${to}`).values(), (alike) => {
+    const { effect, from, name, struckAt, to } = alike[0]!
+    const period = periodOf(name, [effect, alike.map(({ node }) => node).toSorted()], from, struckAt)
+    return to === undefined ? period : Object.assign(period, { to })
+  })
 }
 
 const periodOf = (name: string, struck: unknown, from: number, struckAt: number): Period => {

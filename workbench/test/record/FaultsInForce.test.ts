@@ -135,3 +135,31 @@ describe("faults in force", () => {
     }
   })
 })
+
+describe("Jepsen's kills and pauses", () => {
+  it("last for each node until that node is started, resumed or killed", () => {
+    const found = faults(
+      [],
+      action("pause", 1, ["n0", "n1"], { n0: "paused", n1: "paused" }),
+      action("kill", 3, "majority", { n1: "killed", n2: "killed", n3: "killed" }),
+      action("kill", 5, "one", { n2: "not-running" }),
+      action("pause", 7, null, { n3: "not-running" }),
+      action("resume", 9, "all", { n0: "resumed", n1: "not-running" }),
+      action("start", 11, ["n0", "n1", "n2"], { n0: "already-running", n1: "started", n2: "started" })
+    )
+    assert.deepStrictEqual(
+      found.map(({ description, from, to = Infinity }) => `${from / 1e9} to ${to / 1e9}: ${description}`),
+      [
+        "1 to 10: n0 was paused",
+        "1 to 4: n1 was paused",
+        "3 to 12: n1 and n2 had crashed",
+        "3 to Infinity: n3 had crashed"
+      ]
+    )
+  })
+
+  it("are not confused with the start of a partition in older versions", () =>
+    assert.isEmpty(
+      faults([], action("start", 1, null, ["isolated", { n0: ["n1"] }]), action("stop", 3, null, "healed"))
+    ))
+})
