@@ -114,7 +114,7 @@ const failedHandler = ({ nodeOf, nodes, trace }: Run, calls: ReadonlyArray<Call>
 }
 
 /** Reports that a node stopped answering, if several requests arrived after its last reply and waited for `timeout`. */
-const silence = (run: Run, node: string): Reason | undefined => {
+export const silence = (run: Run, node: string): Reason | undefined => {
   const { faults = {}, interventions = [], periods } = run
   const { messages, replyTo } = run.trace
   const last = messages.findLast((each) => each.message.src === node && bodyOf(each).inReplyTo !== undefined)

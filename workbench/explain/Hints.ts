@@ -8,6 +8,7 @@ import type { Anomaly } from "../checkers/Verdict.ts"
 import { isClient } from "../record/isClient.ts"
 import { bodyOf, type Traced } from "../record/Trace.ts"
 import * as Candidates from "./Candidates.ts"
+import { silence } from "./Causes.ts"
 import { type Fact, steps } from "./Facts.ts"
 import type { Run } from "./IndexedRun.ts"
 import { eventsIn, ownEvents, type Row, type Subject } from "./Rows.ts"
@@ -118,12 +119,18 @@ const wordingOf = (cause: Cause): Omit<Hint, "proof"> | undefined => {
 
 const factOf = ({ facts }: Explained, kind: Fact["kind"]) => facts.find((fact) => fact.kind === kind)
 
-/** The fact of a write that never reached the answering node, if the anomaly can be due to a missing write. */
+/**
+ * The trail of a write that never reached the answering node, if the anomaly can be due to a missing write. A node on
+ * the trail that has stopped working altogether is no mistake in sending.
+ */
 const missing = (explained: Explained, kind: Fact["kind"]) => {
   const { anomaly, proof, run } = explained
   const isMissing = (!run.workload.added || Suspects.excess(run, anomaly) < 0) && proof.blamed.every(run.isFinal)
   const { row, trail } = (isMissing ? factOf(explained, kind) : undefined) ?? {}
-  return trail && { ...trail, row, node: trail.answer.message.src }
+  const isWorking = (server: string) => !run.nodes.includes(server) || silence(run, server) === undefined
+  return trail && [...trail.informed.keys()].every(isWorking)
+    ? { ...trail, row, node: trail.answer.message.src }
+    : undefined
 }
 
 const byPremise: Record<Candidates.Premise, (explained: Explained) => Hint | undefined> = {

@@ -43,6 +43,7 @@ const skipWithin = (f: string) => ({
   headline: (facts: SkipWithin) => (facts.hasSeveralOffsets ? "One record, several offsets." : skip.headline),
   remark: (facts: SkipWithin) =>
     facts.hasSeveralOffsets ? `${canonical(facts.to)} has several offsets.` : skip.remark(facts),
+  inGeneral: skip.inGeneral,
   meaning: `The records of one ${f} leave out a record of the log.`,
   sentence: (facts: SkipWithin, { by }: Citations) =>
     `One ${f}${by(facts.process)} went from record ${canonical(facts.from)} straight to record ${canonical(facts.to)} of ` +
