@@ -5,51 +5,17 @@
  * first run of a test is unchanged, and each of Vitest's `repeats`, 200 by default, is a seed. A test is not repeated
  * if it starts no such fiber, or once it has failed.
  */
-import { Effect } from "effect"
-import { clearInterval, clearTimeout, setInterval, setTimeout } from "node:timers"
-import { afterEach, beforeAll, beforeEach, type RunnerTask, type RunnerTestCase, TestRunner } from "vitest"
+import { Effect, Scheduler } from "effect"
+import { clearImmediate, clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } from "node:timers"
+import { afterEach, beforeAll, type RunnerTestCase, type RunnerTestSuite, TestRunner } from "vitest"
 import * as FiberOrder from "../world/time/FiberOrder.ts"
 import * as Seeds from "../world/time/Seeds.ts"
+import { configFlags } from "./vitest/configFlags.ts"
 import * as DefaultScheduler from "./vitest/DefaultScheduler.ts"
 import * as FailedTest from "./vitest/FailedTest.ts"
 import { realMillis } from "./vitest/RealWork.ts"
+import * as Repeats from "./vitest/Repeats.ts"
 import * as Switches from "./vitest/Switches.ts"
-
-/** A race that one seed in 30 shows is missed in one test of a thousand. */
-const defaultSeeds = 200
-
-/**
- * The repeats of a test. Vitest reads `task.repeats` only once, before the first run, but compares it before each
- * repeat. That calls `valueOf`, so the repeats can end early.
- */
-class Repeats {
-  readonly #task: RunnerTestCase
-  readonly #count: number
-  startsFibers = false
-  /** How long the unchanged run took, in milliseconds. */
-  usualMillis = 0
-
-  constructor(task: RunnerTestCase) {
-    this.#task = task
-    this.#count = FailedTest.seeds([]).length > 0 ? 1 : (task.repeats ?? defaultSeeds)
-  }
-
-  valueOf(): number {
-    return this.startsFibers && this.#task.result?.state !== "fail" ? this.#count : 0
-  }
-}
-
-/** Concurrent tests are exempt: they would share one order, which no seed could repeat. */
-const repeat = (task: RunnerTask): void => {
-  if (task.type === "suite") {
-    task.tasks.forEach(repeat)
-  } else if (!task.concurrent && !task.fails && task.repeats !== 0) {
-    Object.assign(task, { repeats: new Repeats(task) })
-  }
-}
-
-const repeatsOf = ({ repeats }: { readonly repeats?: unknown }): Repeats | undefined =>
-  repeats instanceof Repeats ? repeats : undefined
 
 /** The seed of a test's current run. The first run has none. */
 const seedOf = ({ result }: RunnerTestCase): string | undefined =>
@@ -60,19 +26,25 @@ const orderOf = (seed: string) => FiberOrder.make("random", (name) => Seeds.rand
 const register = (scheduler: DefaultScheduler.DefaultScheduler): void => {
   let began = { millis: 0, operations: 0 }
 
-  // oxlint-disable-next-line no-empty-pattern -- Vitest reads the names of fixtures from this pattern.
-  beforeAll(({}, file) => repeat(file))
-
-  beforeEach(({ task }) => {
-    if (repeatsOf(task) !== undefined) {
-      const seed = seedOf(task)
-      scheduler.order = seed === undefined ? undefined : Effect.runSync(orderOf(seed))
-      began = { millis: realMillis(), operations: scheduler.operations }
+  const begin = async (task: RunnerTestCase) => {
+    const seed = seedOf(task)
+    if (seed !== undefined) {
+      // The fibers of a shared layer may still be busy with the previous run, and would take turns of this seed.
+      await Effect.runPromise(DefaultScheduler.untilIdle(scheduler), { scheduler: withRealTimers })
     }
+    scheduler.order = seed === undefined ? undefined : Effect.runSync(orderOf(seed))
+    began = { millis: realMillis(), operations: scheduler.operations }
+  }
+
+  Repeats.announce()
+  // oxlint-disable-next-line no-empty-pattern -- Vitest reads the names of fixtures from this pattern.
+  beforeAll(({}, file) => {
+    Repeats.add(file)
+    afterOtherHooks(file, (task) => (Repeats.of(task) === undefined ? undefined : begin(task)))
   })
 
   afterEach(async ({ task }) => {
-    const [repeats, seed, millis] = [repeatsOf(task), seedOf(task), realMillis() - began.millis]
+    const [repeats, seed, millis] = [Repeats.of(task), seedOf(task), realMillis() - began.millis]
     if (repeats === undefined) {
       return
     }
@@ -94,19 +66,43 @@ const register = (scheduler: DefaultScheduler.DefaultScheduler): void => {
       const signal = yield* Effect.abortSignal
       return yield* Effect.promise(() => runAgain(task, scheduler, order, quietMillis, signal))
     })
-    const mode = seed === undefined ? "fifo" : "random"
+    if (seed === undefined) {
+      const found = await Effect.runPromise(Switches.whereItHangs({ again, isAlone: true }))
+      if (found.length > 0) {
+        FailedTest.append(task, ["The test was run again, until its fibers stood still or its time ran out.", ...found])
+      }
+      return
+    }
     const failure = hangs ? FailedTest.hang : "fails"
     const found = await Effect.runPromise(
-      Switches.explain({ mode, failure, again, isAlone: true, namesTimeouts: true })
+      Switches.explain({ mode: "random", failure, again, isAlone: true, hasPassed: true, namesTimeouts: true })
     )
-    if (seed !== undefined) {
-      const title = hangs && found.length > 0 ? ["The test hangs in this order of fibers."] : []
-      FailedTest.append(task, [...title, ...found, `To run it again: ${FailedTest.command(seed, { task })}`])
-    } else if (found.length > 0) {
-      FailedTest.append(task, ["The test was run again, until its fibers stood still or its time ran out.", ...found])
-    }
+    const isRepeated = !found.includes(Switches.outlivingState)
+    FailedTest.append(task, [
+      ...(hangs && isRepeated && found.length > 0 ? ["The test hangs in this order of fibers."] : []),
+      ...found,
+      `To run it again: ${FailedTest.command(seed, { task }, configFlags())}`,
+      ...(isRepeated ? [ifItPasses] : [])
+    ])
   }, FailedTest.usualTimeout())
 }
+
+/** Adds the last `beforeEach` hook of each test. The search runs no hooks, so their fibers must take no turns of a seed. */
+const afterOtherHooks = (suite: RunnerTestSuite, hook: (task: RunnerTestCase) => Promise<void> | undefined): void => {
+  TestRunner.getSuiteHooks(suite).beforeEach.push(({ task }) =>
+    (task.suite ?? task.file) === suite ? hook(task) : undefined
+  )
+  suite.tasks.forEach((task) => task.type === "suite" && afterOtherHooks(task, hook))
+}
+
+/** The search runs in this process, so it cannot see whether a failure depends on the runs before it. */
+const ifItPasses = "If that passes, it lacks this run's configuration, or state that earlier runs have left in a layer."
+
+/** A test may have replaced the global timers, which Effect's own scheduler uses. */
+const withRealTimers = new Scheduler.MixedScheduler("async", (task) => {
+  const immediate = setImmediate(task)
+  return () => clearImmediate(immediate)
+})
 
 const minQuietMillis = 25
 

@@ -1,6 +1,6 @@
 /** The output of a failed test: the command that repeats its seed, and the folder in which the run is stored. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Cause, Context, Effect, Exit, Hash, Option, Path, Predicate, Result, Schema } from "effect"
+import { Cause, Context, Effect, Exit, Hash, Option, Path, Predicate, Result } from "effect"
 import { createRequire } from "node:module"
 import { relative } from "node:path"
 import { inspect } from "node:util"
@@ -33,11 +33,11 @@ export interface TestContext {
 }
 
 /** The command that runs a test with one seed, for a shell. */
-export const command = (seed: string, { task }: TestContext): string => {
+export const command = (seed: string, { task }: TestContext, flags: ReadonlyArray<string> = []): string => {
   const file = relative(process.cwd(), task.file.filepath)
   const name = task.name.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`).replaceAll("'", String.raw`'\''`)
   const fibers = FiberOrder.fromEnvironment() ? `${FiberOrder.variable}=${FiberOrder.fromEnvironment()} ` : ""
-  return `${fibers}${variable}=${/^[\w-]+$/.test(seed) ? seed : `'${seed}'`} ${runner()} vitest run ${file} -t '${name}'`
+  return `${fibers}${variable}=${/^[\w-]+$/.test(seed) ? seed : `'${seed}'`} ${runner()} vitest run ${[...flags, file].join(" ")} -t '${name}'`
 }
 
 /** The name of the failure of a test that never ends. */
@@ -101,17 +101,21 @@ const withLines = (message: string, stack: unknown, lines: ReadonlyArray<string>
   stack: `${Predicate.isString(stack) ? stack : ""}\n(explanation ${Hash.string(lines.join()) >>> 0})`
 })
 
+interface WorkerConfig {
+  readonly testTimeout?: number
+  repeats?: number
+}
+
 /** Vitest has no public function that returns its configuration to a test. */
-const worker = Schema.decodeUnknownOption(
-  Schema.Struct({ __vitest_worker__: Schema.Struct({ config: Schema.Struct({ testTimeout: Schema.Number }) }) })
-)
+export const workerConfig = (): WorkerConfig | undefined =>
+  (Reflect.get(globalThis, "__vitest_worker__") as { readonly config?: WorkerConfig } | undefined)?.config
 
 /**
  * The time that all seeds of a test may take, in milliseconds: Vitest's `testTimeout`, or a minute if that has its
  * default of five seconds.
  */
 export const usualTimeout = (): number => {
-  const millis = Option.getOrUndefined(worker(globalThis))?.__vitest_worker__.config.testTimeout ?? 5000
+  const millis = workerConfig()?.testTimeout ?? 5000
   return millis === 5000 ? 60_000 : millis
 }
 

@@ -9,11 +9,26 @@ import { Context, Effect, Exit, Fiber, Function, Scheduler } from "effect"
 import { AsyncLocalStorage, createHook } from "node:async_hooks"
 import { clearTimeout, setTimeout } from "node:timers"
 import type { Nodes } from "../../run/Simulation.ts"
-import { Outside } from "../../world/time/VirtualTime.ts"
+import { Outside, Stuck } from "../../world/time/VirtualTime.ts"
+import * as RealWorkText from "./RealWorkText.ts"
 import * as Site from "./Site.ts"
+import * as Trace from "./Trace.ts"
+import * as TraceText from "./TraceText.ts"
 
 /** How long one run waits in real time. It equals Vitest's default timeout, which limits a test of `it.effect`. */
 export const Patience = Context.Reference<number>("glomers/vitest/RealWork/Patience", { defaultValue: () => 5000 })
+
+/** A run that was interrupted while it waited in real time. */
+export interface Waiting {
+  /** Repeats the run, and dies with `Stuck` after `millis` of real time. */
+  readonly again: Effect.Effect<unknown, unknown>
+  readonly millis: number
+}
+
+/** Receives such a run, so that a test whose time has run out can say where it waits. */
+export const OnWaiting = Context.Reference<(waiting: Waiting) => void>("glomers/vitest/RealWork/OnWaiting", {
+  defaultValue: () => Function.constVoid
+})
 
 export interface Run<A, E> {
   readonly exit: Exit.Exit<A, E>
@@ -29,23 +44,54 @@ export const run = Effect.fnUntraced(function* <A, E>(
   hasFailed: (result: A) => boolean = Function.constFalse
 ): Effect.fn.Return<Run<A, E>> {
   const patienceMillis = yield* Patience
+  const isFailure = (exit: Exit.Exit<A, E>) => Exit.isFailure(exit) || hasFailed(exit.value)
   let work = new RealWork(patienceMillis, false)
-  let exit = yield* Effect.exit(watch(simulation, work))
-  if (work.wasPassed && (Exit.isFailure(exit) || hasFailed(exit.value))) {
+  let exit = yield* attempt(simulation, work, patienceMillis)
+  if (work.wasPassed && isFailure(exit)) {
     work = new RealWork(patienceMillis, true)
-    const paced = yield* Effect.exit(watch(simulation, work))
+    const paced = yield* attempt(simulation, work, patienceMillis)
     // If no real work has ended, only state from outside the test can make the second run differ.
     exit = work.usefulMillis === undefined ? exit : paced
   }
   // A search repeats the run many times, so it does not wait again for work that never ends.
   const { isPaced, usefulMillis } = work
   const repeatMillis = usefulMillis === undefined ? 0 : Math.min(patienceMillis, 2 * usefulMillis + marginMillis)
+  const makeRepeated = () => new RealWork(patienceMillis, isPaced, repeatMillis)
+  const abandoned = work.abandoned()
+  const lacksLine = isFailure(exit) && abandoned?.some(({ site }) => Site.placeOf(site) === undefined) === true
+  const recorded = lacksLine ? yield* placesOfAbandoned(simulation, makeRepeated()) : []
   return {
     exit,
-    lines: work.lines(),
-    repeat: (other) => Effect.suspend(() => watch(other, new RealWork(patienceMillis, isPaced, repeatMillis)))
+    lines: abandoned === undefined ? [] : RealWorkText.abandoned(abandoned, recorded, patienceMillis),
+    repeat: (other) => Effect.suspend(() => watch(other, makeRepeated()))
   }
 })
+
+/** Runs a simulation to its exit, and reports it to {@link OnWaiting} if it is interrupted during a real wait. */
+const attempt = Effect.fnUntraced(function* <A, E>(
+  simulation: Effect.Effect<A, E>,
+  work: RealWork,
+  patienceMillis: number
+) {
+  const [onWaiting, beganMillis] = [yield* OnWaiting, realMillis()]
+  const report = Effect.sync(() => {
+    const millis = Math.min(patienceMillis, realMillis() - beganMillis + marginMillis)
+    const limit = { duration: millis, orElse: () => Effect.die(new Stuck()) }
+    const again = Effect.suspend(() => watch(simulation, new RealWork(patienceMillis, work.isPaced)))
+    onWaiting({ again: Effect.timeoutOrElse(again, limit), millis })
+  })
+  return yield* Effect.exit(
+    Effect.onInterrupt(watch(simulation, work), () => (work.isWaiting() ? report : Effect.void))
+  )
+})
+
+/** The stack of a resource that a library has opened has no line of the program. A recorded run knows that line. */
+const placesOfAbandoned = (simulation: Effect.Effect<unknown, unknown>, work: RealWork) =>
+  Effect.gen(function* () {
+    work.trace = yield* Trace.record(() => owner.getStore() === work)
+    yield* Effect.exit(watch(simulation, work))
+    return (work.abandoned() ?? []).flatMap(({ at, site }) => Site.placeOf(site) ?? (at && TraceText.whereIs(at)) ?? [])
+  }).pipe(Effect.scoped, Trace.exclusively)
 
 /** Like {@link run}, unless the nodes are a program, whose pipes are no work of the test. */
 export const runNodes = <A, E>(
@@ -83,6 +129,8 @@ interface Work {
   readonly type: string
   readonly resource: Resource
   readonly site: Site.Site
+  /** The fiber that has started the work, if the run is recorded. */
+  readonly at: Trace.Position | undefined
 }
 
 /** Effect resumes a fiber in the context in which it was started, so this storage tells concurrent tests apart. */
@@ -98,6 +146,7 @@ class RealWork implements Outside {
   wasPassed = false
   /** How long the run had waited when real work last ended. */
   usefulMillis: number | undefined
+  trace: Trace.Trace | undefined
 
   readonly #patienceMillis: number
   /** The patience with work that may never end, which is all but requests and tasks. */
@@ -105,6 +154,8 @@ class RealWork implements Outside {
   readonly #works = new Map<number, Work>()
   readonly #promises = new Set<number>()
   #waitedMillis = 0
+  #isPausing = false
+  #isTimeHeld = false
   #instant = { nanos: 0, waitedMillis: 0 }
   #abandoned: { readonly works: ReadonlyArray<Work>; readonly promises: ReadonlyArray<number> } | undefined
   #wake: (() => void) | undefined
@@ -126,7 +177,8 @@ class RealWork implements Outside {
       if (type === "PROMISE") {
         this.#promises.add(id)
       } else if (watchedType.test(type) || resource.hasRef !== undefined) {
-        this.#works.set(id, { type, resource, site: Site.here() })
+        const traced = this.trace?.fibers.get(Fiber.getCurrent()!)
+        this.#works.set(id, { type, resource, site: Site.here(), at: traced && Trace.positionOf(traced) })
       }
     },
     promiseResolve: (id) => {
@@ -185,24 +237,27 @@ class RealWork implements Outside {
     return this.#waitedMillis - this.#instant.waitedMillis > (nextNanos - nowNanos) / 1e6 ? undefined : this.#pause
   }
 
+  onHold(isHeld: boolean): void {
+    this.#isTimeHeld = isHeld
+  }
+
+  /** Whether the run is waiting in real time. */
+  isWaiting(): boolean {
+    return this.#isPausing || this.#isTimeHeld
+  }
+
   close(): void {
     this.hook.disable()
     this.#held = undefined
   }
 
-  /** Names the work for which the run has waited in vain. A promise that was settled later was not real work. */
-  lines(): ReadonlyArray<string> {
+  /**
+   * The work for which the run has waited in vain: empty for a promise, and undefined if there was none. A promise that
+   * was settled later was not real work.
+   */
+  abandoned(): ReadonlyArray<Work> | undefined {
     const { promises = [], works = [] } = this.#abandoned ?? {}
-    if (works.length === 0 && !promises.some((id) => this.#promises.has(id))) {
-      return []
-    }
-    const kinds = works.length === 0 ? ["a promise"] : [...new Set(works.map(kindOf))]
-    return [
-      `The simulation stopped waiting for ${kinds.join(" and ")} after ${this.#patienceMillis / 1000} s of real time.`,
-      ...Site.distinct(works.map(({ site }) => site)).flatMap((place) => Site.quote("started", place)),
-      "If the program waits for a real timer or I/O, use Effect.sleep or a fake service instead, or wrap that effect in",
-      "TestClock.withLive, which stops simulated time until the effect ends."
-    ]
+    return works.length > 0 || promises.some((id) => this.#promises.has(id)) ? works : undefined
   }
 
   #pending(): ReadonlyArray<Work> {
@@ -227,6 +282,7 @@ class RealWork implements Outside {
   /** Waits for progress, or for a millisecond, because a timer that is cleared reports nothing. */
   readonly #pause = Effect.gen({ self: this }, function* () {
     const beganMillis = realMillis()
+    this.#isPausing = true
     yield* Effect.callback<void>((resume) => {
       const timer = setTimeout(() => resume(Effect.void), 1)
       this.#wake = () => resume(Effect.sync(() => clearTimeout(timer)))
@@ -234,6 +290,7 @@ class RealWork implements Outside {
     // The promises that follow from the progress settle meanwhile.
     yield* Effect.yieldNow
     this.#wake = undefined
+    this.#isPausing = false
     this.#waitedMillis += realMillis() - beganMillis
   })
 
@@ -274,8 +331,6 @@ const isTask = ({ type }: Work): boolean => type === "TickObject" || type === "M
 /** A stream of `node:zlib` has a buffer while it works. */
 const isPending = ({ resource, type }: Work): boolean =>
   type === "ZLIB" ? Boolean(resource.buffer) : resource.hasRef === undefined || resource.hasRef() === true
-
-const kindOf = ({ type }: Work): string => (type === "Timeout" || type === "Immediate" ? "a real timer" : "real I/O")
 
 const isLive = (fiber: Fiber.Fiber<unknown, unknown>): boolean =>
   fiber.getRef(Scheduler.Scheduler) instanceof Scheduler.MixedScheduler

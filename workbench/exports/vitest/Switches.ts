@@ -1,8 +1,7 @@
 /** Reduces a failure to the fewest switches between fibers, and explains it by the lines of a recorded run. */
-import { Array as Arr, Clock, Context, Effect, Function, Option, type Scope, Semaphore } from "effect"
+import { Array as Arr, Clock, Context, Effect, Option, Scheduler, type Scope } from "effect"
 import { minimize } from "../../search/shrink/Shrink.ts"
 import { type Mode, Search, type Switch } from "../../world/time/FiberOrder.ts"
-import { replace } from "../../world/time/HostWork.ts"
 import { hang } from "./FailedTest.ts"
 import * as Trace from "./Trace.ts"
 import * as TraceText from "./TraceText.ts"
@@ -13,22 +12,27 @@ export interface Test {
   readonly failure: string | undefined
   /** Repeats the test with its seed, and returns the name of its failure. Closing the scope ends its fibers. */
   readonly again: Effect.Effect<string | undefined, never, Scope.Scope>
-  /** Whether all new fibers belong to the test. Otherwise its fibers inherit the context of `again`. */
+  /** Whether an earlier run without switches has passed. */
+  readonly hasPassed?: boolean
+  /** Whether all fibers belong to the test. Otherwise its fibers inherit the context of `again`. */
   readonly isAlone?: boolean
-  /** Whether to name timeouts that no switch has caused. In a cluster, most timeouts are routine. */
+  /** Whether to name the timeouts and errors that no switch has caused. In a cluster, most of them are routine. */
   readonly namesTimeouts?: boolean
 }
 
 /** How long the search may take, how many switches it explains, and how far it moves each. */
 const limits = { millis: 15_000, switches: 5, turns: 50, operations: 100 }
 
-/** A search replaces global methods, so concurrent tests take turns. */
-const exclusively = Function.flow(
-  // The test has printed its output once already.
-  (search: Effect.Effect<ReadonlyArray<string>>) =>
-    Effect.scoped(Effect.andThen(replace(console, "log", Function.constVoid), search)),
-  Semaphore.makeUnsafe(1).withPermits(1)
-)
+/** The line that follows if a seed does not repeat its failure. */
+export const outlivingState =
+  "Fibers or state that outlive a run, such as those of `layer`, can cause that; provide the layer inside the test."
+
+const notRepeated = ["This seed did not fail in the same way a second time, so its command may pass.", outlivingState]
+
+const failsByNow = [
+  "The test passed its first run, but now fails without any switch between fibers, so the seed's command may pass.",
+  outlivingState
+]
 
 /** Returns lines for the error of a failed test: the switches that it needs, its timeouts, and where it hangs. */
 export const explain = Effect.fnUntraced(function* (test: Test) {
@@ -41,11 +45,11 @@ export const explain = Effect.fnUntraced(function* (test: Test) {
     )
   const unswitched = test.mode === "random" ? yield* outcomeWith({ switches: [] }) : test.failure
   if (unswitched === test.failure) {
-    return test.failure === hang || test.namesTimeouts ? (yield* recorded(test, [])).ending : []
+    return yield* withoutSwitches(test)
   }
   const drawn: Array<Switch> = []
   if ((yield* outcomeWith({ onSwitch: (made) => drawn.push(made) })) !== test.failure || drawn.length === 0) {
-    return []
+    return notRepeated
   }
   const left = yield* minimize(drawn, fails)
   const fewest = Option.getOrElse(yield* Effect.findFirst(singlesFor(left), fails), () => left)
@@ -66,35 +70,56 @@ export const explain = Effect.fnUntraced(function* (test: Test) {
     return TraceText.gap(mark, latest.marks.get(turn) ?? mark, isLate)
   })
   return [summary, ...gaps, ...earliest.ending]
-}, exclusively)
+}, Trace.exclusively)
+
+/** Explains a failure that needs no switch. */
+const withoutSwitches = Effect.fnUntraced(function* (test: Test) {
+  if (test.failure !== hang && test.namesTimeouts !== true) {
+    return []
+  }
+  const { ending, failure, isRepeated } = yield* recorded(test, [])
+  if (!isRepeated) {
+    return notRepeated
+  }
+  if (test.hasPassed === true) {
+    return [...failsByNow, ...ending]
+  }
+  const summary =
+    test.mode === "random" && failure?.isShared ? ["It also fails without any switch between fibers."] : []
+  return [...summary, ...ending, ...(failure?.lines ?? [])]
+})
 
 /** Returns where the fibers wait if a test hangs with all switches of its seed. */
-export const whereItHangs = (test: Test): Effect.Effect<ReadonlyArray<string>> =>
-  exclusively(Effect.map(recorded(test), ({ ending }) => ending))
+export const whereItHangs = (test: Pick<Test, "again" | "isAlone">): Effect.Effect<ReadonlyArray<string>> =>
+  Trace.exclusively(Effect.map(recorded({ ...test, failure: hang }), ({ ending }) => ending))
 
 /** Repeats a test with these switches. Returns each by its turn, and the lines about the rest of the run. */
-const recorded = Effect.fnUntraced(function* (test: Test, switches?: ReadonlyArray<Switch>) {
+const recorded = Effect.fnUntraced(function* (test: Omit<Test, "mode">, switches?: ReadonlyArray<Switch>) {
   const marks = new Map<number, TraceText.Mark>()
   const search: (typeof Search)["Service"] = {
     ...(switches && { switches }),
     onSwitch: ([turn], fiber, isFirstTurn = false) => {
       const traced = fiber && trace.fibers.get(fiber)
-      // A fiber that began before the recording has no lines.
+      // A fiber that has not run during the recording has no lines.
       if (fiber === undefined || traced !== undefined) {
         marks.set(turn, { trace, at: traced && Trace.positionOf(traced), index: trace.steps.length, isFirstTurn })
       }
     }
   }
-  const trace = yield* Trace.record((context) => test.isAlone === true || Context.get(context, Search) === search)
+  // Fibers on Effect's own scheduler may surround a simulation, for example to limit its time.
+  const isSimulated = (context: Context.Context<never>) =>
+    Context.get(context, Search) === search &&
+    !(Context.get(context, Scheduler.Scheduler) instanceof Scheduler.MixedScheduler)
+  const trace = yield* Trace.record((context) => test.isAlone === true || isSimulated(context))
   if ((yield* Effect.provideService(test.again, Search, search)) !== test.failure) {
-    return { marks: new Map<number, TraceText.Mark>(), ending: [] }
+    return { marks: new Map<number, TraceText.Mark>(), ending: [], isRepeated: false }
   }
   const hangs = test.failure === hang
   const ending = [
     ...(hangs || test.namesTimeouts ? TraceText.interruptions(trace, switches ? [...marks.values()] : [], hangs) : []),
     ...(hangs ? [...TraceText.failures(trace), ...TraceText.waits(trace)] : [])
   ]
-  return { marks, ending }
+  return { marks, ending, isRepeated: true, failure: hangs ? undefined : TraceText.failure(trace) }
 }, Effect.scoped)
 
 /** The earliest operation of a turn before which a fiber can be preempted. */

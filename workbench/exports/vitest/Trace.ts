@@ -5,7 +5,7 @@
  * the recording replaces methods of its fibers. It adds no operation, and no frame to the stacks that `FiberRuntime`
  * compares, so a seed's switches stay where they were.
  */
-import { Clock, type Context, Duration, Effect, Exit, Fiber, Option, Utils } from "effect"
+import { Cause, Clock, type Context, Duration, Effect, Exit, Fiber, Function, Option, Semaphore, Utils } from "effect"
 import { replace } from "../../world/time/HostWork.ts"
 import * as Site from "./Site.ts"
 
@@ -32,6 +32,18 @@ export interface Traced {
   /** The last effect that it has evaluated. */
   effect: unknown
   isInterrupted: boolean
+  /** Its last error. */
+  failure: Failure | undefined
+}
+
+/** The moment at which an error first reaches a fiber. */
+export interface Failure {
+  readonly error: unknown
+  readonly at: Position
+  /** The number of steps before it. */
+  readonly index: number
+  /** Whether the fiber has yielded the error itself, so that it does not come from another fiber. */
+  readonly isYielded: boolean
 }
 
 export interface Timer {
@@ -89,17 +101,28 @@ interface Primitive {
   [evaluate](fiber: RuntimeFiber): unknown
 }
 
-/** Records until the scope closes. It follows new fibers whose context `isOwn` accepts, and their descendants. */
+const lock = Semaphore.makeUnsafe(1)
+
+/** Runs repetitions of a test. A recording replaces global methods, so concurrent tests take turns. */
+export const exclusively = <A>(repetitions: Effect.Effect<A>): Effect.Effect<A> =>
+  // The test has printed its output once already.
+  lock.withPermit(Effect.scoped(Effect.andThen(replace(console, "log", Function.constVoid), repetitions)))
+
+/** Records until the scope closes. It follows the fibers whose context `isOwn` accepts, and their descendants. */
 export const record = Effect.fnUntraced(function* (isOwn: (context: Context.Context<never>) => boolean) {
   const fibers = new Map<object, Traced>()
   const steps: Array<Step> = []
   const interruptions: Array<Interruption> = []
   const current = () => fibers.get(Fiber.getCurrent()!)
   const builtAt = yield* recordBuilding
+  /** The caches that have the hook of this recording, each with its original. */
+  const hooked = new WeakMap<object, RuntimeFiber["cache"]>()
   const clocks = new Map<Clock.Clock, Clock.Clock["sleep"]>()
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
       clocks.forEach((sleep, clock) => Object.assign(clock, { sleep }))
+      // A fiber of a shared layer outlives the recording.
+      fibers.forEach(({ fiber }) => (fiber.cache = hooked.get(fiber.cache) ?? fiber.cache))
       fibers.clear()
     })
   )
@@ -138,22 +161,30 @@ export const record = Effect.fnUntraced(function* (isOwn: (context: Context.Cont
     }
     running = by
     by.effect = effect
-    if (by.reached?.effect === effect) {
-      begin(by, by.reached.site)
+    const yielded = by.reached?.effect === effect ? by.reached : undefined
+    if (yielded !== undefined) {
+      begin(by, yielded.site)
       by.reached = undefined
     }
     const site = builtAt.get(effect)
     if (site !== undefined) {
       begin(by, site)
     }
+    if (Exit.isExit(effect) && Exit.isFailure(effect) && !Cause.hasInterruptsOnly(effect.cause)) {
+      const [error, isYielded] = [Cause.squash(effect.cause), yielded !== undefined]
+      // A finalizer passes the same error on.
+      if (isYielded || by.failure === undefined || by.failure.error !== error) {
+        by.failure = { error, at: positionOf(by), index: steps.length, isYielded }
+      }
+    }
   }
 
   /** The operations that are being evaluated. Effect adds an operation to a span if it sees a tracer's hook there. */
   const evaluating = new Set<Traced>()
-  const hooks = new WeakSet<object>()
   const observe = (traced: Traced) => {
     const { fiber } = traced
-    const { tracerContext: own } = fiber.cache
+    const { cache } = fiber
+    const { tracerContext: own } = cache
     const hook = (effect: Primitive) => {
       if (fibers.has(fiber)) {
         beforeOperation(traced, effect)
@@ -165,10 +196,10 @@ export const record = Effect.fnUntraced(function* (isOwn: (context: Context.Cont
         evaluating.delete(traced)
       }
     }
-    fiber.cache = Object.defineProperty({ ...fiber.cache }, "tracerContext", {
+    fiber.cache = Object.defineProperty({ ...cache }, "tracerContext", {
       get: () => (evaluating.has(traced) ? own : hook)
     })
-    hooks.add(fiber.cache)
+    hooked.set(fiber.cache, cache)
   }
   const observeSleeps = (clock: Clock.Clock) => {
     const { sleep } = clock
@@ -183,28 +214,41 @@ export const record = Effect.fnUntraced(function* (isOwn: (context: Context.Cont
     }
   }
 
-  const prototype: RuntimeFiber = yield* Effect.withFiber((fiber) => Effect.succeed(Object.getPrototypeOf(fiber)))
+  const follow = (fiber: RuntimeFiber, parent?: Traced) => {
+    const origin = parent && positionOf(parent)
+    const traced: Traced = { ...unstarted, fiber, origin, inherited: fiber.cache.stackFrame, children: [] }
+    fibers.set(fiber, traced)
+    parent?.children.push(traced)
+  }
+  const keepObserving = (fiber: RuntimeFiber) => {
+    const traced = fibers.get(fiber)
+    if (traced !== undefined && !hooked.has(fiber.cache)) {
+      observe(traced)
+    }
+    if (traced !== undefined && !clocks.has(fiber.getRef(Clock.Clock))) {
+      observeSleeps(fiber.getRef(Clock.Clock))
+    }
+  }
+
+  const recorder = yield* Effect.withFiber((fiber) => Effect.succeed(fiber))
+  const prototype: RuntimeFiber = Object.getPrototypeOf(recorder)
   const { getCont, interruptUnsafe, setContext } = prototype
   // A fiber's constructor sets the context before the id.
   yield* replace(prototype, "setContext", function (this: RuntimeFiber, context) {
     setContext.call(this, context)
     const parent = current()
     if (this.id === undefined && (parent !== undefined || isOwn(context))) {
-      const origin = parent && positionOf(parent)
-      const traced: Traced = { ...unstarted, fiber: this, origin, inherited: this.cache.stackFrame, children: [] }
-      fibers.set(this, traced)
-      parent?.children.push(traced)
+      follow(this, parent)
     }
-    const traced = fibers.get(this)
-    if (traced !== undefined && !hooks.has(this.cache)) {
-      observe(traced)
-    }
-    if (traced !== undefined && !clocks.has(this.getRef(Clock.Clock))) {
-      observeSleeps(this.getRef(Clock.Clock))
-    }
+    keepObserving(this)
   })
   yield* replace(prototype, "getCont", function (this: RuntimeFiber, kind) {
     const continuation = getCont.call(this, kind)
+    // An older fiber, such as a worker of a shared layer, is followed from the moment at which it wakes.
+    if (!fibers.has(this) && this !== recorder && isOwn(this.context)) {
+      follow(this)
+      keepObserving(this)
+    }
     const traced = fibers.get(this)
     if (traced !== undefined) {
       endLines(traced)
@@ -231,6 +275,7 @@ const unstarted = {
   reached: undefined,
   timer: undefined,
   effect: undefined,
+  failure: undefined,
   isInterrupted: false
 }
 

@@ -1,4 +1,4 @@
-/** Describes a recorded run by the lines of the user's program: its switches, its interruptions and its waits. */
+/** Describes a recorded run by the lines of the user's program: its switches, interruptions, errors and waits. */
 import { Array as Arr, Cause, Duration, Exit } from "effect"
 import * as FailedTest from "./FailedTest.ts"
 import * as Site from "./Site.ts"
@@ -151,12 +151,71 @@ const titleOf = ({ timer }: Trace.Interruption, victim: string): string =>
 const sourceOf = ({ by, timer }: Trace.Interruption): ReadonlyArray<string> =>
   timer === undefined ? Site.quote("from", by && whereIs(by)) : Site.quote("timeout", whereIs(timer.at))
 
+/**
+ * Where the error of a failed test arose, and the lines that other fibers ran while that fiber waited. `isShared` is
+ * whether there are such lines. Undefined if the error's own stack says all that is known.
+ */
+export const failure = (trace: Trace.Trace) => {
+  const test = [...trace.fibers.values()].find((each) => each.origin === undefined && causeOf(each) !== undefined)
+  const found = test && sourceOfError(test)
+  if (found === undefined) {
+    return undefined
+  }
+  const { at, index } = found
+  const since = trace.steps.findIndex(({ by }) => by === at.of)
+  const others = linesRunIn(trace.steps.slice(since, index).filter(({ by }) => by !== at.of))
+  const cause = causeOf(at.of)!
+  const created = Site.placeOf(FailedTest.errorOf(cause))
+  const [innermost, ...callers] = Cause.hasDies(cause) && created !== undefined ? [created] : openLines(at)
+  const own =
+    innermost === undefined
+      ? Site.quote("after", lineBefore({ at, trace, index }, Site.placeOf)?.place)
+      : [
+          ...Site.quote("in", innermost),
+          ...callers.filter((place) => place !== originOf(at)).flatMap((place) => Site.quote("called in", place))
+        ]
+  if (own.length === 0 || (others.length === 0 && created !== undefined)) {
+    return undefined
+  }
+  const lines = [
+    `${at.of === test ? "The test" : "A fiber"} fails${inName(at)}:`,
+    ...own,
+    ...Site.quote("forked at", originOf(at)),
+    ...others.flatMap((place) => Site.quote("meanwhile", place))
+  ]
+  return { lines, isShared: others.length > 0 }
+}
+
+const causeOf = ({ fiber }: Trace.Traced): Cause.Cause<unknown> | undefined => {
+  const exit = fiber.pollUnsafe()
+  return exit !== undefined && Exit.isFailure(exit) && !Cause.hasInterruptsOnly(exit.cause) ? exit.cause : undefined
+}
+
+/** Follows the error with which a fiber has ended to the descendant that had it first. */
+const sourceOfError = (traced: Trace.Traced): Trace.Failure | undefined => {
+  const [cause, own] = [causeOf(traced), traced.failure]
+  if (cause === undefined || own === undefined || own.error !== Cause.squash(cause)) {
+    return undefined
+  }
+  const child = traced.children.findLast((each) => causeOf(each) !== undefined && each.failure?.error === own.error)
+  return (own.isYielded || child === undefined ? undefined : sourceOfError(child)) ?? own
+}
+
+/** The last lines that begin or end in these steps, without those that only call another of them. */
+const linesRunIn = (steps: ReadonlyArray<Trace.Step>): ReadonlyArray<string> => {
+  const own = steps.slice(-limits.steps).filter(({ site }) => Site.placeOf(site) !== undefined)
+  const innermost = own.filter(({ by, kind }, index) => {
+    const inner = own[kind === "begins" ? index + 1 : index - 1]
+    return inner?.by !== by || inner.kind !== kind
+  })
+  return Site.distinct(innermost.map(({ site }) => site)).slice(-limits.lines)
+}
+
 /** The last forked fibers that have failed, since the others may wait for them. */
 export const failures = (trace: Trace.Trace): ReadonlyArray<string> => {
   const failed = [...trace.fibers.values()].flatMap((traced) => {
-    const exit = traced.fiber.pollUnsafe()
-    const cause = exit !== undefined && Exit.isFailure(exit) ? exit.cause : undefined
-    const isError = cause !== undefined && !Cause.hasInterruptsOnly(cause) && !Cause.isDone(Cause.squash(cause))
+    const cause = causeOf(traced)
+    const isError = cause !== undefined && !Cause.isDone(Cause.squash(cause))
     return isError ? [{ at: Trace.positionOf(traced), error: FailedTest.errorOf(cause) }] : []
   })
   const texts = failed.slice(-limits.groups).flatMap(({ at, error }) => {
@@ -216,7 +275,7 @@ const openLines = ({ open }: Trace.Position): ReadonlyArray<string> => {
 }
 
 /** The line that a fiber is in, or else the line that forked it. */
-const whereIs = (at: Trace.Position): string | undefined => openLines(at)[0] ?? originOf(at)
+export const whereIs = (at: Trace.Position): string | undefined => openLines(at)[0] ?? originOf(at)
 
 const originOf = ({ of: { origin } }: Trace.Position): string | undefined => origin && whereIs(origin)
 

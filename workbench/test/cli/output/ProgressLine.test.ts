@@ -20,6 +20,8 @@ const planOf = (nodes: Nodes, nemesis: ReadonlyArray<"disk"> = []): TestPlan => 
 const guest = (bin: string): Nodes => ({ kind: "guest", bin, args: [], digest: "" })
 const processes: Nodes = { kind: "process", bin: "node", args: [] }
 
+const lineOf = (nodes: Nodes) => ofTest(planOf(nodes)).describe({ seconds: 2, operations: 3, messages: 6 })
+
 /** The remarks during 40 real seconds of a test. `at` gives the progress after each second. */
 const remarksOf = Effect.fnUntraced(function* (plan: TestPlan, at: (real: number) => Partial<Progress>) {
   const lines: Array<string> = []
@@ -47,7 +49,6 @@ describe("the progress of a test", () => {
   })
 
   it("says whether its seconds are simulated", () => {
-    const lineOf = (nodes: Nodes) => ofTest(planOf(nodes)).describe({ seconds: 2, operations: 3, messages: 6 })
     assert.strictEqual(lineOf(guest("node.mjs")), "2.0 s of simulated time, 3 operations, 6 messages")
     assert.strictEqual(lineOf({ kind: "layer", strategy: "simple" }), lineOf(guest("node.mjs")))
     assert.strictEqual(lineOf(processes), "2.0 s, 3 operations, 6 messages")

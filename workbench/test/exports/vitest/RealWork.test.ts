@@ -1,6 +1,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
-import { Cause, Effect, FileSystem, Layer } from "effect"
+import { Cause, Effect, FileSystem, Layer, Stream } from "effect"
+import { ChildProcess } from "effect/process"
 import { TestClock } from "effect/testing"
 import { pbkdf2, randomBytes } from "node:crypto"
 import { readdir } from "node:fs/promises"
@@ -142,6 +143,22 @@ it.effect.each([timer(1e9), Effect.timeout(timer(1e9), "1 day")])(
     Effect.map(impatiently(firstMessage(test)), (message) =>
       assert.match(message, /stopped waiting for a real timer .*\n +started: .*setTimeout[^]*TestClock\.withLive/)
     )
+)
+
+it.effect("a test that waits for a blocked child process names the line that started it, and its pipes", () =>
+  Effect.gen(function* () {
+    // A simulation that is stuck runs no finalizers.
+    const children: Array<number> = []
+    yield* Effect.addFinalizer(() => Effect.sync(() => children.forEach((pid) => process.kill(-pid, "SIGKILL"))))
+    const test = Effect.gen(function* () {
+      const child = yield* ChildProcess.make("sh", ["-c", "head -c 20000000 /dev/zero >&2"])
+      children.push(child.pid)
+      yield* Stream.runDrain(child.stdout)
+    }).pipe(Effect.provide(NodeServices.layer))
+    const message = yield* Effect.provideService(firstMessage(test), Patience, 500)
+    assert.match(message, /stopped waiting for a child process and \d open pipes .*\n +started: const child = /)
+    assert.match(message, /may be stuck in real time too[^]*\nThe test waits:\n +in: yield\* Stream\.runDrain/)
+  })
 )
 
 it.effect("the remedy works", () =>

@@ -1,5 +1,19 @@
+import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Effect, Fiber, Latch, PubSub, Queue, Ref, Semaphore, Stream, TxQueue, TxRef } from "effect"
+import {
+  Deferred,
+  Effect,
+  Fiber,
+  FileSystem,
+  Latch,
+  PubSub,
+  Queue,
+  Ref,
+  Semaphore,
+  Stream,
+  TxQueue,
+  TxRef
+} from "effect"
 import { layer } from "../../../../examples/gossip.ts"
 import * as cluster from "../../../exports/vitest/cluster.ts"
 import { run } from "../../../exports/vitest/simulated.ts"
@@ -149,6 +163,79 @@ describe("a hang", () => {
       const { message } = (yield* Effect.catchDefect(test, Effect.succeed)) as Error
       assert.match(message, /\n +in .* yield\* Effect\.never\n[^]*GLOMERS_SEED=3 /)
     })
+  )
+})
+
+describe("a failure that needs no switch", () => {
+  it.effect("names the line at which its fiber has failed, and the lines that the other fiber ran", () => {
+    const save = Effect.fn("save")(function* (path: string) {
+      const fs = yield* FileSystem.FileSystem
+      yield* fs.writeFileString(`${path}.tmp`, "text")
+      yield* fs.rename(`${path}.tmp`, path)
+    })
+    const test = Effect.gen(function* () {
+      const path = `${yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()}/settings`
+      yield* Effect.forEach([path, path], save, { concurrency: 2 })
+    })
+    return prints(
+      Effect.provide(test, NodeFileSystem.layer),
+      "It also fails without any switch between fibers.",
+      "A fiber fails in save:",
+      "  in: yield* fs.rename(",
+      "  forked at: yield* Effect.forEach(",
+      "  meanwhile: yield* fs.writeFileString(",
+      "  meanwhile: yield* fs.rename(",
+      "To run it again: "
+    )
+  })
+
+  it.effect("names neither a finalizer nor an equal error that was caught", () =>
+    prints(
+      Effect.gen(function* () {
+        const tidy = Effect.gen(function* () {
+          yield* Effect.sleep(1)
+        })
+        const early = Effect.gen(function* () {
+          yield* Effect.fail("full")
+        })
+        const late = Effect.gen(function* () {
+          yield* Fiber.await(yield* Effect.forkChild(early))
+          yield* Effect.fail(["full"][0])
+        })
+        yield* Effect.ensuring(late, tidy)
+      }),
+      "The test fails:",
+      '  in: yield* Effect.fail(["full"][0])'
+    )
+  )
+
+  it.effect("names the lines of a lost update before a failed assertion", () =>
+    prints(
+      Effect.gen(function* () {
+        const count = yield* Ref.make(0)
+        const increment = Effect.gen(function* () {
+          const seen = yield* Ref.get(count)
+          yield* Effect.sleep(1)
+          yield* Ref.set(count, seen + 1)
+        })
+        yield* Effect.all([increment, increment], { concurrency: 2 })
+        assert.strictEqual(yield* Ref.get(count), 2)
+      }),
+      "It also fails without any switch between fibers.",
+      "The test fails:",
+      "  in: assert.strictEqual(",
+      "  meanwhile: const seen = ",
+      "  meanwhile: yield* Effect.sleep(1)",
+      "  meanwhile: yield* Ref.set("
+    )
+  )
+})
+
+it.effect("a failure that its seed does not repeat says that the command may pass", () => {
+  let runs = 0
+  return prints(
+    Effect.sync(() => assert.notStrictEqual(++runs, 1)),
+    "This seed did not fail in the same way a second time, so its command may pass."
   )
 })
 

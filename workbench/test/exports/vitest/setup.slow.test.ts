@@ -78,14 +78,83 @@ it("runSync", () => assert.strictEqual(Effect.runSync(Effect.flatMap(Ref.make(1)
 it.effect("always fails", () => Effect.die(new Error("wrong")))
 `
 
+/** A user's tests that share a layer, and those that wait in real time. */
+const sharing = `
+import { assert, beforeEach, describe, it, layer } from "@effect/vitest"
+import { Context, Deferred, Effect, Layer, Queue, Ref } from "effect"
+import { TestClock } from "effect/testing"
+import { appendFileSync } from "node:fs"
+import { Echo } from "${root}/src/protocol/WorkloadCalls.ts"
+import { cluster } from "${root}/workbench/exports/vitest/cluster.ts"
+import { simulated } from "${root}/workbench/exports/vitest/simulated.ts"
+
+beforeEach(({ task }) => appendFileSync("runs", task.name + "\\n"))
+
+const Door = Context.Service("Door")
+const door = Layer.effect(Door, Effect.acquireRelease(
+  Effect.sync(() => ({ isOpen: true, visits: 0 })),
+  (self) => Effect.sync(() => (self.isOpen = false))
+))
+const isOpen = Door.use((self) => Effect.sync(() => assert.isTrue(self.isOpen)))
+
+layer(door)((it) => it.effect("without a name", () => isOpen))
+layer(door)("a name", (it) => it.effect("with a name", () => isOpen))
+describe("a suite", () => {
+  layer(door)((it) => {
+    it.effect("first of two", () => isOpen)
+    it.layer(Layer.empty)((it) => it.effect("nested", () => isOpen))
+    it.effect("exempt", () => isOpen, { repeats: 0 })
+  })
+})
+it.effect("concurrent", () => Effect.yieldNow, { concurrent: true })
+
+const Lamp = Context.Service("Lamp")
+const lamp = Layer.effect(Lamp, Effect.gen(function* () {
+  const isOn = yield* Ref.make(false)
+  const lane = Effect.fnUntraced(function* (value) {
+    const jobs = yield* Queue.unbounded()
+    yield* Effect.gen(function* () {
+      const done = yield* Queue.take(jobs)
+      yield* Ref.set(isOn, value)
+      yield* Deferred.succeed(done, undefined)
+    }).pipe(Effect.forever, Effect.forkScoped)
+    return Effect.tap(Deferred.make(), (done) => Queue.offer(jobs, done))
+  })
+  return { on: yield* lane(true), off: yield* lane(false), isOn }
+}))
+const onThenOff = Effect.gen(function* () {
+  const { isOn, off, on } = yield* Lamp
+  const jobs = [yield* on, yield* off]
+  yield* Effect.forEach(jobs, Deferred.await)
+  assert.isFalse(yield* Ref.get(isOn))
+})
+layer(lamp)("lamp", (it) => it.effect("workers race", () => onThenOff))
+layer(lamp)((it) => it.effect("unnamed workers race", () => onThenOff))
+layer(lamp)("hooked", (it) => {
+  beforeEach(() => Effect.runPromise(Effect.yieldNow))
+  it.effect("after a hook with fibers", () => onThenOff)
+})
+
+const visit = (check) => Door.use((self) => Effect.sync(() => check(++self.visits)))
+layer(door)((it) => it.effect("fails once", () => visit((visits) => assert.notStrictEqual(visits, 5))))
+layer(door)((it) => it.effect("fails from then on", () => visit((visits) => assert.isBelow(visits, 5))))
+
+const bell = Deferred.makeUnsafe()
+const waitLive = () => TestClock.withLive(Effect.gen(function* () {
+  yield* Deferred.await(bell)
+}))
+simulated("live in it.simulated", waitLive(), { timeout: 1000 })
+cluster("live in it.cluster", Echo.toLayer({ echo: Effect.succeed }), { size: 1, timeout: 1000 }, waitLive)
+`
+
 interface Result {
   readonly status: string
   readonly errors: ReadonlyArray<string>
   readonly runs: number
 }
 
-/** Runs these tests with the setup file, and returns their results by name. */
-const vitest = Effect.fnUntraced(function* (env: Record<string, string>, ...args: ReadonlyArray<string>) {
+/** Runs tests with the setup file, and returns their results by name. `command` is a line for a shell. */
+const vitest = Effect.fnUntraced(function* (source: string, command: string, configFile = "vitest.config.mjs") {
   const fileSystem = yield* FileSystem.FileSystem
   const folder = yield* fileSystem.makeTempDirectoryScoped()
   const config = {
@@ -93,10 +162,13 @@ const vitest = Effect.fnUntraced(function* (env: Record<string, string>, ...args
     cacheDir: `${folder}/cache`
   }
   yield* fileSystem.symlink(`${root}/node_modules`, `${folder}/node_modules`)
-  yield* fileSystem.writeFileString(`${folder}/vitest.config.mjs`, `export default ${JSON.stringify(config)}`)
+  yield* fileSystem.writeFileString(
+    `${folder}/${configFile}`,
+    `// Loads glomers/fibers.\nexport default ${JSON.stringify(config)}`
+  )
   yield* fileSystem.writeFileString(`${folder}/reporter.mjs`, reporter)
-  yield* fileSystem.writeFileString(`${folder}/user.test.ts`, tests)
-  const { output } = yield* ending(env, folder, "node_modules/.bin/vitest", "run", ...args)
+  yield* fileSystem.writeFileString(`${folder}/user.test.ts`, source)
+  const { output } = yield* ending({}, folder, "sh", "-c", command.replace(/\w+ vitest/, "node_modules/.bin/vitest"))
   assert.notInclude(output, "Unhandled")
   const runs = (yield* fileSystem.readFileString(`${folder}/runs`)).split("\n")
   const results: Record<string, Omit<Result, "runs">> = JSON.parse(
@@ -120,12 +192,14 @@ export default class {
 
 class Results extends Context.Service<Results, (name: string) => Result>()("Results") {}
 
-const services = Layer.provideMerge(Layer.effect(Results, vitest({})), NodeServices.layer)
+const resultsOf = (...run: Parameters<typeof vitest>) =>
+  Layer.provideMerge(Layer.effect(Results, vitest(...run)), NodeServices.layer)
+const options = { excludeTestServices: true, timeout: "10 minutes" } as const
 const resultOf = (name: string) => Effect.map(Results, (results) => results(name))
 
 const inWallet = /fails with 1\.\nA fiber yields in withdraw:\n +after .*wallet\.ts:6 .*\n +before .*wallet\.ts:8 /
 
-layer(services, { excludeTestServices: true, timeout: "10 minutes" })("the setup file glomers/fibers", (it) => {
+layer(resultsOf(tests, "npx vitest run"), options)("the setup file glomers/fibers", (it) => {
   it.effect.each(["effect", "promise", "woken by the clock"])("names the lines of the wallet's race: %s", (name) =>
     Effect.map(resultOf(name), ({ errors }) => assert.match(errors.join(), inWallet))
   )
@@ -134,7 +208,7 @@ layer(services, { excludeTestServices: true, timeout: "10 minutes" })("the setup
     Effect.gen(function* () {
       const { errors } = yield* resultOf("effect")
       const [, seed] = /GLOMERS_SEED=(\d+) .* -t 'effect'/.exec(errors.join())!
-      const again = yield* vitest({ GLOMERS_SEED: seed! }, "-t", "^effect")
+      const again = yield* vitest(tests, `GLOMERS_SEED=${seed} npx vitest run -t ^effect`)
       assert.deepStrictEqual(again("effect"), { status: "failed", errors, runs: 2 })
     })
   )
@@ -197,6 +271,56 @@ layer(services, { excludeTestServices: true, timeout: "10 minutes" })("the setup
   it.effect("runs a test once if it fails in Effect's own order", () =>
     Effect.map(resultOf("always fails"), (result) =>
       assert.deepStrictEqual(result, { status: "failed", errors: ["wrong"], runs: 1 })
+    )
+  )
+})
+
+const otherConfig = "fibers.config.mjs"
+
+layer(resultsOf(sharing, `npx vitest run -c ${otherConfig}`, otherConfig), options)("what outlives a run", (it) => {
+  it.effect.each(["without a name", "with a name", "first of two", "nested"])(
+    "keeps the layer of a block open for every seed: %s",
+    (name) =>
+      Effect.map(resultOf(name), (result) =>
+        assert.deepStrictEqual(result, { status: "passed", errors: [], runs: 201 })
+      )
+  )
+
+  it.effect.each(["exempt", "concurrent"])("runs an exempt test once: %s", (name) =>
+    Effect.map(resultOf(name), (result) => assert.deepStrictEqual(result, { status: "passed", errors: [], runs: 1 }))
+  )
+
+  it.effect.each(["workers race", "unnamed workers race", "after a hook with fibers"])(
+    "names the lines of the workers of a layer: %s",
+    (name) =>
+      Effect.map(resultOf(name), ({ errors }) =>
+        assert.match(
+          errors.join(),
+          /fails with 1\.\nA fiber yields:\n[^]*before .*Ref\.set\(isOn[^]*meanwhile .*Ref\.set\(isOn/
+        )
+      )
+  )
+
+  it.effect("prints a command that repeats a race between the workers of a layer, with its configuration", () =>
+    Effect.gen(function* () {
+      const { errors } = yield* resultOf("workers race")
+      const again = yield* vitest(sharing, /^To run it again: (.*)/m.exec(errors.join())![1]!, otherConfig)
+      assert.deepStrictEqual(again("workers race"), { status: "failed", errors, runs: 2 })
+    })
+  )
+
+  it.effect.each([
+    ["fails once", "This seed did not fail in the same way a second time"],
+    ["fails from then on", "The test passed its first run, but now fails without any switch"]
+  ] as const)("says why the command may pass if a layer keeps state: %s", ([name, reason]) =>
+    Effect.map(resultOf(name), ({ errors }) =>
+      assert.match(errors.join(), new RegExp(`\n${reason}.* may pass\\.\n.*\`layer\`[^]*GLOMERS_SEED=4 `))
+    )
+  )
+
+  it.effect.each(["it.simulated", "it.cluster"])("names the line at which %s waits under withLive", (kind) =>
+    Effect.map(resultOf(`live in ${kind}`), ({ errors }) =>
+      assert.match(errors.join(), /waiting in real time[^]*\n +in .*Deferred\.await\(bell\)/)
     )
   )
 })

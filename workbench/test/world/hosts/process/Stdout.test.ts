@@ -17,6 +17,13 @@ const complaintsOf = (...pieces: ReadonlyArray<string>) => {
   ].map((complaint) => complaint?.replace(/^has printed (\d+) characters .*: /, "$1 "))
 }
 
+/** Whether the problem of the last line is blamed on a missing init. */
+const isBlamed = (...lines: ReadonlyArray<string>) =>
+  Result.match(lines.map(makeDecoder(NodeId.make("n0"))).at(-1)!, {
+    onSuccess: () => assert.fail("the line was accepted"),
+    onFailure: (problem) => problem.includes("It had not answered init yet")
+  })
+
 describe("ProcessOutput", () => {
   it("accepts a message with any body", () => {
     const bodies = [
@@ -32,11 +39,6 @@ describe("ProcessOutput", () => {
   })
 
   it("blames a missing name on init only for a request that is sent before the reply to init", () => {
-    const isBlamed = (...lines: ReadonlyArray<string>) =>
-      Result.match(lines.map(makeDecoder(NodeId.make("n0"))).at(-1)!, {
-        onSuccess: () => assert.fail("the line was accepted"),
-        onFailure: (problem) => problem.includes("It had not answered init yet")
-      })
     for (const src of ["", '"src":null,', '"src":"",', '"src":"undefined",']) {
       const request = `{${src}"dest":"seq-kv","body":{"type":"read","msg_id":1}}`
       assert.isTrue(isBlamed(request))
