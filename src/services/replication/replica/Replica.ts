@@ -96,6 +96,7 @@ const handle = (replica: Replica, event: Event): void => {
 
 const onStarted = (replica: Replica, journal: Of<"Started">): void => {
   Delivery.recover(replica, journal)
+  Settling.recover(replica, journal)
   Push.onRecovered(replica)
   Restarts.reopenIfClosed(replica)
   if (replica.peers.size === 0) {

@@ -10,6 +10,8 @@ export type Event =
   | {
       readonly _tag: "Started"
       readonly includes: Included
+      /** The logs among `includes` that the node had retired. */
+      readonly retired?: Included
       readonly runs: ReadonlyArray<readonly [log: LogName, first: number, items: Items]>
     }
   /** This node appends an item. That schedules a flush, unless `isFlushing` says that a flush is happening now. */

@@ -4,10 +4,12 @@
  *
  * After a further restart, the view may never settle again, because a node stays down. So messages also say which logs
  * their sender has retired. A node that has missed the settling, or has restarted since, then retires those logs too.
+ * A journal keeps the retired logs, because its node may be the only one that can still report them.
  */
 import { type Common, emit, peersOf } from "./Common.ts"
 import * as Logs from "./Logs.ts"
 import type { Peer, Report } from "./Progress.ts"
+import type { Of } from "./ReplicaEvent.ts"
 
 export interface Replica extends Common {
   /** For each node, including this one, the id of the last view of which it knows that all nodes have shared it. */
@@ -15,6 +17,13 @@ export interface Replica extends Common {
 }
 
 export const make = ({ settings }: Common): Replica["settled"] => settings.nodeIds.map(() => undefined)
+
+/** Retires the logs again that this node had retired before its restart. */
+export const recover = (replica: Replica, { retired = [] }: Of<"Started">): void =>
+  retire(
+    replica,
+    retired.map(([name, count]) => [Logs.positionOf(replica.logs, name), count])
+  )
 
 export const forget = ({ settled }: Replica, peer: Peer): void => void (settled[peer.index] = undefined)
 

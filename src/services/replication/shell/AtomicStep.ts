@@ -88,10 +88,12 @@ export const make = <A>(
 
     start: () => {
       const { recovered } = journal
-      if (recovered !== undefined) {
-        application.merge(recovered.elements)
+      if (recovered === undefined) {
+        return handle({ _tag: "Started", includes: [], runs: [] })
       }
-      return handle({ _tag: "Started", includes: recovered?.includes ?? [], runs: recovered?.runs ?? [] })
+      const { elements, ...logs } = recovered
+      application.merge(elements)
+      return handle({ _tag: "Started", ...logs })
     },
 
     appendIf: (decide) => {

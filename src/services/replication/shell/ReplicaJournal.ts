@@ -52,9 +52,7 @@ export const open = Effect.fnUntraced(function* (
   /** Replaces all entries by a checkpoint. If writing it fails, the next `sync` calls `renew`. */
   const checkpoint = (): void => {
     if (hasSnapshots) {
-      const includes = Logs.included(replica.logs)
-      const view = { logs: includes.map(([log]) => log) }
-      checkpointUnsafe([{ nodeIds, view, version: includes.map(([, count]) => count) }], application.take())
+      checkpointUnsafe([checkpointOf(nodeIds, replica.logs)], application.take())
     }
   }
 
@@ -113,7 +111,7 @@ const Checkpoint = Schema.Struct({
   nodeIds: Schema.Array(NodeId),
   view: Schema.Struct({
     logs: Schema.Array(LogName),
-    /** Further closed logs, with their counts. Only older journals contain this field. */
+    /** The retired logs, which `logs` omits. Each has its node, its incarnation and its final count. */
     retired: Schema.optionalKey(Schema.Array(Schema.Tuple([Count, Incarnation, Count])))
   }),
   version: VersionVector,
@@ -126,18 +124,25 @@ const Items = Schema.Struct({ node: NodeId, incarnation: Incarnation, first: Cou
 
 const Entry = Schema.Union([Checkpoint, Items])
 
+const checkpointOf = (nodeIds: ReadonlyArray<NodeId>, { all }: Logs.Logs): typeof Checkpoint.Type => {
+  const unretired = all.filter(({ isRetired }) => !isRetired)
+  const retired = all
+    .filter(({ isRetired }) => isRetired)
+    .map(({ count, incarnation, node }) => [node, incarnation, count] as const)
+  return { nodeIds, view: { logs: unretired.map(Logs.nameOf), retired }, version: unretired.map(({ count }) => count) }
+}
+
 const recover = (
   entries: ReadonlyArray<typeof Entry.Type>,
   elements: Logs.Items,
   nodeIds: ReadonlyArray<NodeId>
 ): Recovered => {
   const checkpoint = entries.findLast((entry) => "view" in entry)
-  const { logs = [], retired = [] } = checkpoint?.view ?? {}
+  const { logs = [], retired: stored = [] } = checkpoint?.view ?? {}
+  const retired = stored.map(([node, incarnation, count]) => [[node, incarnation], count] as const)
   return {
-    includes: [
-      ...logs.map((log, index) => [log, checkpoint!.version[index]!] as const),
-      ...retired.map(([node, incarnation, count]) => [[node, incarnation], count] as const)
-    ],
+    includes: [...logs.map((log, index) => [log, checkpoint!.version[index]!] as const), ...retired],
+    retired,
     elements: checkpoint?.elements ?? elements,
     runs: entries.flatMap((entry) =>
       "items" in entry ? [[[nodeIds.indexOf(entry.node), entry.incarnation], entry.first, entry.items] as const] : []

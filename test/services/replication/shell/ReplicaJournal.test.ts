@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Logger, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import * as Logs from "../../../../src/services/replication/replica/Logs.ts"
 import * as Replica from "../../../../src/services/replication/replica/Replica.ts"
 import * as ReplicaJournal from "../../../../src/services/replication/shell/ReplicaJournal.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
@@ -17,6 +18,7 @@ const nodeIds = ["n0", "n1"].map((id) => NodeId.make(id))
 const open = Effect.fnUntraced(function* (stored: ReadonlyArray<unknown>, failures = 0) {
   const done: Array<string> = []
   const appended: Array<unknown> = []
+  const checkpoints: Array<ReadonlyArray<unknown>> = []
   let left = failures
   const disk = Storage.of({
     open: (_, record) =>
@@ -28,11 +30,12 @@ const open = Effect.fnUntraced(function* (stored: ReadonlyArray<unknown>, failur
             done.push("append")
           },
           sync: Effect.sync(() => void done.push("sync")),
-          replace: () => {
+          replace: (records) => {
             if (left-- > 0) {
               return Effect.fail(new StorageError({ text: "no space left" }))
             }
             done.push("replace")
+            checkpoints.push([...records])
             return Effect.void
           },
           length: 0
@@ -40,26 +43,14 @@ const open = Effect.fnUntraced(function* (stored: ReadonlyArray<unknown>, failur
       })
   })
   const settings = { nodeIds, self: nodeIds[0]!, topology: Topology.direct, maxItems: 1, hasSnapshots: true }
-  const journal = yield* ReplicaJournal.open(
-    "log",
-    Replica.make(
-      {
-        ...settings,
-        wantsConfirmation: false,
-        limits: defaultLimits,
-        millis: RepairPolicy.millisOf(RepairPolicy.standard)
-      },
-      9,
-      0,
-      0
-    ),
-    {
-      originOf: ([node, incarnation]) => ({ node: nodeIds[node]!, incarnation }),
-      observesSettling: false,
-      take: () => []
-    }
-  ).pipe(Effect.provideService(Storage, disk), Effect.provide(Logger.layer([])))
-  return { journal, done, appended }
+  const millis = RepairPolicy.millisOf(RepairPolicy.standard)
+  const replica = Replica.make({ ...settings, wantsConfirmation: false, limits: defaultLimits, millis }, 9, 0, 0)
+  const journal = yield* ReplicaJournal.open("log", replica, {
+    originOf: ([node, incarnation]) => ({ node: nodeIds[node]!, incarnation }),
+    observesSettling: false,
+    take: () => []
+  }).pipe(Effect.provideService(Storage, disk), Effect.provide(Logger.layer([])))
+  return { journal, replica, done, appended, checkpoints }
 })
 
 /** Records a merged snapshot, which only a checkpoint can bring to the disk. */
@@ -111,6 +102,7 @@ describe("the journal of a replica", () => {
       ])
       assert.deepStrictEqual(journal.recovered, {
         includes: [[[0, 5], 2]],
+        retired: [],
         elements: ["a", "b"],
         runs: [
           [[0, 5], 100, ["c"]],
@@ -131,6 +123,28 @@ describe("the journal of a replica", () => {
         [[1, 7], 5, [1, long]],
         [[1, 7], 7, [long, 2]]
       ])
+    })
+  )
+
+  it.effect("recovers the retired logs from its checkpoint, and tells the application of them again", () =>
+    Effect.gen(function* () {
+      const before = yield* open([])
+      const includes = [
+        [[1, 5], 2],
+        [[1, 6], 1],
+        [[1, 7], 3]
+      ] as const
+      Replica.step(before.replica, { _tag: "Started", includes, runs: [] }, 0)
+      Logs.retire(before.replica.logs.all[Logs.find(before.replica.logs, [1, 5])!]!)
+      yield* merge(before.journal)
+
+      const { journal, replica } = yield* open(before.checkpoints.at(-1)!)
+      const actions = Replica.step(replica, { _tag: "Started", ...journal.recovered! }, 0)
+      assert.deepStrictEqual(
+        actions.filter(({ _tag }) => _tag === "Retired"),
+        [{ _tag: "Retired", log: [1, 5] }]
+      )
+      assert.sameDeepMembers([...Logs.included(replica.logs)], [...Logs.included(before.replica.logs)])
     })
   )
 
