@@ -5,6 +5,9 @@
  * A peer with equal counts does not reply, so silence alone reveals no fault. A node therefore demands a reply from the
  * peers that lag, if they are few. If they are many, it asks only the collector (see `collectorOf`), which then sees to
  * the repair. A node that waits in vain for a reply does that itself, and asks many peers at once.
+ *
+ * A restarted node may lack items although no node knows that. So it also demands a reply from the peers that have not
+ * reported since its start.
  */
 import * as Collector from "./Collector.ts"
 import { collectorOf, type Common, oneOf, peersLacking, peersOf, someOf } from "./Common.ts"
@@ -27,8 +30,9 @@ export const compare = (replica: Replica): void => {
   const isWaiting = Settling.isAwaited(replica)
   // The collector cannot settle the view if one of its links is cut. Any node that hears from all nodes can.
   const differing = isWaiting ? someOf(replica, Settling.peersInOtherViews(replica), maxAsked) : []
+  const unknown = peersToMeet(replica)
   const askAll = (peers: ReadonlyArray<Peer>, random: ReadonlyArray<Peer> = []) => {
-    const mustReply = new Set([...peers, ...differing])
+    const mustReply = new Set([...peers, ...differing, ...unknown])
     for (const peer of new Set([...random, ...mustReply])) {
       Reports.ask(replica, peer, mustReply.has(peer) || isWaiting ? askAlways : askIfDifferent, "loss")
     }
@@ -48,13 +52,25 @@ export const compare = (replica: Replica): void => {
   } else if (collector === undefined && lagging.length > 0) {
     // This node is the collector.
     askAll([oneOf(replica, lagging)])
-  } else if (!hasAskedCollector || isWaiting) {
+  } else if (!hasAskedCollector || isWaiting || unknown.length > 0) {
     // The collector's reply takes the place of one comparison, so it adds nothing to the cost of an idle cluster.
     askAll([], [choosePeer(replica)])
   }
 }
 
 export const onNewItems = ({ idle }: Replica): void => void (idle.hasAskedCollector = false)
+
+/**
+ * The peers to ask because they have not reported since this node's start, or since their own. In a large cluster,
+ * most peers never report to this node, so they are asked only until the first of them has.
+ */
+const peersToMeet = (replica: Replica): ReadonlyArray<Peer> => {
+  const unknown = peersOf(replica).filter(({ view }) => view === undefined)
+  if (unknown.length <= fewLagging) {
+    return unknown
+  }
+  return unknown.length === replica.peers.size ? someOf(replica, unknown, maxAsked) : []
+}
 
 /** Up to this many lagging peers are all asked at once. So a cluster of five nodes never relies on its collector. */
 const fewLagging = 4
