@@ -1,4 +1,7 @@
-/** Every pattern of cut links in a small cluster, in which one idle node has a write that the other nodes lack. */
+/**
+ * Every pattern of cut links in a small cluster, in which one idle node has a write that the other nodes lack: first
+ * because its push was lost, and then because a node has restarted.
+ */
 import { Array } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import { nodeIds as idsOf } from "../../run/TestOptions.ts"
@@ -32,7 +35,8 @@ export const patterns = (design: Design, size: number): ReadonlyArray<Pattern> =
 
 /**
  * Loses the push of a write, and expects the write in time. The seed draws the cuts, restarts and writes before it, so
- * each node's record of its peers' progress may be old or new.
+ * each node's record of its peers' progress may be old or new. Then a node that has got the write restarts, although
+ * the links stay cut, and must get the write again.
  */
 export const run = (
   design: Design,
@@ -40,7 +44,7 @@ export const run = (
   seed: string
 ): ReadonlyArray<Problem> => {
   const random = Seeds.random(seed, `cuts ${down} ${links} ${writer}`)
-  const trial = Trial.make(design, nodeIds, random)
+  const trial = Trial.make(design, "memory", nodeIds, random)
   const sometimes = (act: () => void) => {
     if (Draw.chance(random, 0.5)) {
       act()
@@ -60,6 +64,11 @@ export const run = (
   trial.write(writer)
   trial.pass(200 + Draw.integerBelow(random, Draw.pick(random, [500, 12_000])))
   beginPattern()
+  trial.expectArrival()
+  trial.pass(Draw.integerBelow(random, 12_000))
+  const isJoined = Trial.joins(design, nodeIds, { down, links })
+  const readers = nodeIds.filter((id) => id !== writer && isJoined(writer, id))
+  trial.start(Draw.pick(random, readers))
   trial.expectArrival()
   return trial.problems([
     "partition",

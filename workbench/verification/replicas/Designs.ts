@@ -17,6 +17,8 @@ export interface Design<State = any, Item = any> {
   readonly subject: Subject
   /** `causal`: a node shows a value only with its causes. `total`: a node shows new values only after all others. */
   readonly order: "none" | "causal" | "total"
+  /** Whether the strategy sets the option `outputCommit`. */
+  readonly outputCommit?: true
   fold(nodeIds: ReadonlyArray<NodeId>): Mergeable<State, Item, any>
   /** The item that writes a value. Undefined if the node would make its client wait. */
   itemOf(value: number, node: Running<State, Item>, nodeIds: ReadonlyArray<NodeId>): Item | undefined
@@ -60,6 +62,7 @@ const causal: Design<CausalOrder.Causal<Values, Caused>, Caused> = {
 const total: Design<LamportFold.State> = {
   subject: subjectOf("5c leaderless"),
   order: "total",
+  outputCommit: true,
   fold: (nodeIds) => LamportFold.fold(OrderedTopics.contents(nodeIds)),
   itemOf: (value, node) => {
     const tick = Math.max(node.state().order.clock, Ticks.first(node.since(), node.origin().incarnation))
@@ -69,7 +72,8 @@ const total: Design<LamportFold.State> = {
   },
   shown: (node, nodeIds) => {
     const { order, topics } = node.state()
-    const polled = Topics.poll(defaultLimits, topics, { k: 0 }, LamportOrder.horizon(order, nodeIds, node.origin()))
+    const horizon = LamportOrder.horizon(order, nodeIds, node.level === "synced" ? undefined : node.origin())
+    const polled = Topics.poll(defaultLimits, topics, { k: 0 }, horizon)
     return (polled["k"] ?? []).map(([, value]) => value as number)
   }
 }

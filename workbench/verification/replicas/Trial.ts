@@ -1,8 +1,9 @@
 /** A `TimedCluster` of one design, with a network that can fail, and the checks of what its nodes show. */
 import { Array, type Random } from "effect"
-import type { Check, Fault } from "../../../src/challenges/Guarantees.ts"
+import { type Check, type Fault, ofLevels } from "../../../src/challenges/Guarantees.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import { direct, ring, star } from "../../../src/services/replication/Topology.ts"
+import type { DurabilityLevel } from "../../../src/services/storage/Durability.ts"
 import * as Draw from "../../world/time/Draw.ts"
 import type { Problem } from "../swarm/Outcome.ts"
 import { meetsNeeds } from "../swarm/Reach.ts"
@@ -14,6 +15,7 @@ export interface Trial {
   /** Starts a node, whose clock is this far ahead. If the node is up, it crashes first. */
   start(id: NodeId, aheadMillis?: number): void
   crash(id: NodeId): void
+  hangDisk(id: NodeId, millis: number): void
   /** Writes a new value at a node, if the node is up and takes writes. */
   write(id: NodeId): void
   setNetwork(network: Network): void
@@ -57,18 +59,25 @@ export const joins = (
 type Node = TimedCluster.Running<unknown, unknown>
 
 /** Starts all nodes, and gives them the time to meet. The seed draws the topology and the latency. */
-export const make = (design: Design, nodeIds: ReadonlyArray<NodeId>, random: Random.Random): Trial => {
+export const make = (
+  design: Design,
+  level: DurabilityLevel,
+  nodeIds: ReadonlyArray<NodeId>,
+  random: Random.Random
+): Trial => {
   const topology = Draw.pick(random, ["direct", "direct", "star", "ring"])
   const latencyMillis = Draw.pick(random, [1, 5, 20, 100])
   const fold = design.fold(nodeIds)
   let network: Network = { cut: [] }
-  const events = [`${topology}, ${latencyMillis} ms a hop`]
+  const events = [`${level}, ${topology}, ${latencyMillis} ms a hop`]
   const problems = new Map<Check, Problem>()
   /** For each value, the node that wrote it, and the values that this node showed then. */
   const writes: Array<{ readonly by: Node; readonly causes: ReadonlyArray<number> }> = []
   /** The values that no running node showed after some crash. */
   const mayBeLost = new Set<number>()
   const lastShown = new Map<Node, ReadonlyArray<number>>()
+  /** The values that each node could last have returned to a client, in any of its incarnations. */
+  const returned = new Map<NodeId, ReadonlyArray<number>>()
 
   const tell = (text: string) => void events.push(`${(cluster.now() / 1000).toFixed(3)} s: ${text}`)
   const fail = (check: Check, text: string): void => {
@@ -80,9 +89,20 @@ export const make = (design: Design, nodeIds: ReadonlyArray<NodeId>, random: Ran
   const shownAt = (node: Node) => design.shown(node, nodeIds)
   const stateOf = (node: Node) => fold.snapshot(node.state()).map((element) => JSON.stringify(element))
 
-  const checkOrder = (node: Node): void => {
-    const [before, shown] = [lastShown.get(node) ?? [], shownAt(node)]
+  const onChange = (node: Node): void => {
+    const [before, shown] = [lastShown.get(node), shownAt(node)]
     lastShown.set(node, shown)
+    checkOrder(node, before ?? [], shown)
+    if (!ofLevels[level].startsEmpty) {
+      const hidden = before === undefined ? Array.difference(returned.get(node.id) ?? [], shown) : []
+      if (hidden.length > 0) {
+        fail("monotonicReads", `${node.id} hides [${hidden}], which it has shown before its restart`)
+      }
+      node.whenDurable(() => returned.set(node.id, shown))
+    }
+  }
+
+  const checkOrder = (node: Node, before: ReadonlyArray<number>, shown: ReadonlyArray<number>): void => {
     if (design.order === "total" && before.some((value, index) => value !== shown[index])) {
       fail("consistency", `${node.id} has shown [${before}], and now shows [${shown}]`)
     }
@@ -98,9 +118,11 @@ export const make = (design: Design, nodeIds: ReadonlyArray<NodeId>, random: Ran
   const cluster = TimedCluster.make({
     nodeIds,
     fold,
+    level,
+    outputCommit: design.outputCommit === true,
     random,
     topology: { direct, ring, star }[topology],
-    onChange: checkOrder,
+    onChange,
     delayOf: (src, dest) =>
       network.cut.some((link) => link[0] === src && link[1] === dest) || Draw.chance(random, network.loss ?? 0)
         ? undefined
@@ -135,9 +157,13 @@ export const make = (design: Design, nodeIds: ReadonlyArray<NodeId>, random: Ran
       tell(`${id} starts, with its clock ${aheadMillis} ms ahead`)
       cluster.start(id, aheadMillis)
     },
+    hangDisk: (id, millis) => {
+      tell(`the disk of ${id} hangs for ${millis} ms`)
+      cluster.hangDisk(id, millis)
+    },
     write: (id) => {
       const node = cluster.running.get(id)
-      const item = node && design.itemOf(writes.length, node, nodeIds)
+      const item = node?.isRestored() === true ? design.itemOf(writes.length, node, nodeIds) : undefined
       if (node !== undefined && item !== undefined) {
         tell(`${id} writes ${writes.length}`)
         writes.push({ by: node, causes: shownAt(node) })
@@ -167,6 +193,6 @@ export const make = (design: Design, nodeIds: ReadonlyArray<NodeId>, random: Ran
       }
     },
     problems: (faults) =>
-      [...problems.values()].filter(({ check }) => !waived(design.subject, "memory", faults).includes(check))
+      [...problems.values()].filter(({ check }) => !waived(design.subject, level, faults).includes(check))
   }
 }

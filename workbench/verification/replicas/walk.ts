@@ -5,6 +5,7 @@
 import { Array, type Random } from "effect"
 import type { Fault } from "../../../src/challenges/Guarantees.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import type { DurabilityLevel } from "../../../src/services/storage/Durability.ts"
 import { nodeIds as idsOf } from "../../run/TestOptions.ts"
 import * as Draw from "../../world/time/Draw.ts"
 import * as Seeds from "../../world/time/Seeds.ts"
@@ -12,11 +13,12 @@ import type { Problem } from "../swarm/Outcome.ts"
 import type { Design } from "./Designs.ts"
 import * as Trial from "./Trial.ts"
 
-export const walk = (design: Design, seed: string): ReadonlyArray<Problem> => {
+export const walk = (design: Design, level: DurabilityLevel, seed: string): ReadonlyArray<Problem> => {
   const random = Seeds.random(seed, "walk")
   const nodeIds = idsOf(Draw.pick(random, [3, 3, 3, 4, 5]))
-  const trial = Trial.make(design, nodeIds, random)
-  const faults: ReadonlyArray<Fault> = ["restart", "partition", ...optional.filter(() => Draw.chance(random, 0.5))]
+  const trial = Trial.make(design, level, nodeIds, random)
+  const possible = level === "synced" ? [...optional, "diskFailure" as const] : optional
+  const faults: ReadonlyArray<Fault> = ["restart", "partition", ...possible.filter(() => Draw.chance(random, 0.5))]
   const has = (fault: Fault) => faults.includes(fault)
   const anyNode = () => Draw.pick(random, nodeIds)
   const victim = anyNode()
@@ -39,6 +41,9 @@ export const walk = (design: Design, seed: string): ReadonlyArray<Problem> => {
   const dieWhileStarting = (id = restarting()) => (start(id), trial.pass(Draw.integerBelow(random, 400)), crash(id))
   const restartElsewhere = () => (changeNetwork(), restart())
   const moves = [write, write, write, changeNetwork, changeNetwork, restart, restartElsewhere, crash, dieWhileStarting]
+  if (has("diskFailure")) {
+    moves.push(() => trial.hangDisk(restarting(), Draw.integerBelow(random, Trial.lateMillis)))
+  }
 
   for (let left = Draw.pick(random, [8, 16, 40]); left > 0; left--) {
     Draw.pick(random, moves)()
@@ -50,7 +55,7 @@ export const walk = (design: Design, seed: string): ReadonlyArray<Problem> => {
   Array.difference(down, stayingDown).forEach(start)
   const cut = has("linkFailure") ? drawCut(nodeIds, random) : []
   trial.setNetwork({ cut })
-  trial.pass(has("reorder") ? Trial.lateMillis : 0)
+  trial.pass(has("reorder") || has("diskFailure") ? Trial.lateMillis : 0)
   trial.expectArrival()
   nodeIds.forEach(trial.write)
   trial.expectArrival()

@@ -18,11 +18,13 @@ const ignoresTheHorizon = {
 
 describe("a planted mistake", () => {
   it.each([
-    ["freshness", "ignores snapshots", ignoresSnapshots],
-    ["convergence", "ignores snapshots", ignoresSnapshots],
-    ["consistency", "names no causes", namesNoCauses],
-    ["consistency", "ignores the horizon", ignoresTheHorizon]
-  ])("fails %s in a walk, if a node %s", (check, _, design) => {
-    assert.isTrue(seeds(200).some((seed) => walk(design, seed).some((problem) => problem.check === check)))
+    ["freshness", "memory", "ignores snapshots", ignoresSnapshots],
+    ["convergence", "memory", "ignores snapshots", ignoresSnapshots],
+    ["monotonicReads", "synced", "ignores snapshots", ignoresSnapshots],
+    ["monotonicReads", "replicated", "ignores snapshots", ignoresSnapshots],
+    ["consistency", "memory", "names no causes", namesNoCauses],
+    ["consistency", "memory", "ignores the horizon", ignoresTheHorizon]
+  ])("fails %s in a walk at %s, if a node %s", (check, level, _, design) => {
+    assert.isTrue(seeds(200).some((seed) => walk(design, level, seed).some((problem) => problem.check === check)))
   })
 })
