@@ -3,14 +3,19 @@ import { Effect, Fiber } from "effect"
 import * as perNode from "../../../src/challenges/4-counter/perNode.ts"
 import type { StoredTotal } from "../../../src/challenges/4-counter/StoredTotal.ts"
 import { Counter } from "../../../src/protocol/WorkloadCalls.ts"
+import type { TestPeer } from "../../../src/services/transport/Transport.ts"
 import { isError } from "../../support/services/replies.ts"
 import { pass, withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
+import * as TestStore from "../../support/services/TestStore.ts"
 
 const layer = perNode.layer("grow-only")
 
 const readAll = (cluster: TestCluster.TestCluster) =>
   Effect.forEach(cluster.nodeIds, (id) => Effect.map(cluster.call(id, Counter.read, {}), ({ value }) => value))
+
+const typesOfN0 = (messages: TestCluster.TestCluster["sent"]) =>
+  messages.flatMap(({ body, src }) => (src === "n0" ? [body.type] : []))
 
 describe("a counter with one total per node", () => {
   it.effect("counts each addition once at all nodes, despite lost replies and a restart", () =>
@@ -40,8 +45,23 @@ describe("a counter with one total per node", () => {
       yield* cluster.call("n0", Counter.add, { delta: 1 })
       const before = cluster.sent.length
       yield* pass("2 seconds")
-      const types = cluster.sent.slice(before).flatMap(({ body, src }) => (src === "n0" ? [body.type] : []))
-      assert.deepStrictEqual(types, ["cas", "read"])
+      assert.deepStrictEqual(typesOfN0(cluster.sent.slice(before)), ["cas", "read"])
+    })
+  )
+
+  it.effect("measures the age of its last write from the request, because the reply may be late", () =>
+    Effect.gen(function* () {
+      const store = TestStore.make()
+      const peer: TestPeer = (message) =>
+        Effect.tap(store.peer(message), Effect.sleep(JSON.stringify(message).includes('"total":7') ? 1_100 : 0))
+      const cluster = yield* TestCluster.start(layer, { peers: { "seq-kv": peer } })
+      const before = cluster.sent.length
+      // The reply arrives less than a second before the next round begins.
+      yield* cluster.call("n0", Counter.add, { delta: 7 })
+      const afterAddition = cluster.sent.length
+      yield* pass("900 millis")
+      assert.notInclude(typesOfN0(cluster.sent.slice(before, afterAddition)), "read")
+      assert.strictEqual(typesOfN0(cluster.sent.slice(afterAddition))[0], "cas")
     })
   )
 
