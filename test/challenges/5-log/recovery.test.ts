@@ -75,6 +75,27 @@ describe("a sharded log", () => {
     })
   )
 
+  it.effect("does not take a late reply of the store for proof that its owner has all records", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(sharded.layer, { latency: "10 millis" })
+      // The store creates the owner's segment at once, but the owner learns that only from a retransmission.
+      yield* cluster.lose(({ dest, src }) => dest === "n0" || (src === "n0" && dest === "n1"))
+      yield* Effect.forkChild(send(cluster, "n0", "own"))
+      yield* cluster.call("n1", Kafka.send, { key, msg: "other" })
+      yield* pass("10 seconds")
+      const sentBefore = cluster.sent.length
+      yield* cluster.heal
+      while (!cluster.sent.slice(sentBefore).some(({ body }) => body.type === "cas_ok")) {
+        yield* pass("5 millis")
+      }
+      yield* pass("15 millis")
+      assert.deepStrictEqual(yield* poll(cluster, "n0"), [
+        [0, "own"],
+        [1, "other"]
+      ])
+    })
+  )
+
   it.effect("accepts a send whose owner has lost the store, and refuses at once because its queue is full", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(sharded.layer, { settings: withLimits({ queuedRequests: 2 }) })
@@ -205,6 +226,14 @@ describe("a sharded log", () => {
         [19, 19],
         [20, 20]
       ])
+    })
+  )
+
+  it.effect.each([500, 2_000, 10_000])("holds up no send by a block of records with %i characters", (length) =>
+    Effect.gen(function* () {
+      // Each link carries a record in an eighth of a second, so a block would fill it for eight seconds.
+      const cluster = yield* TestCluster.start(sharded.layer, { speed: 8 * (length + 250) })
+      assert.isEmpty(failures(yield* atRate(70, "400 millis", () => send(cluster, "n0", "x".repeat(length)))))
     })
   )
 
