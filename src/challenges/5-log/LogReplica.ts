@@ -38,7 +38,10 @@ export interface Batch {
   readonly mustSeeEnd: boolean
 }
 
-/** What a node has learnt while it stores one batch. It is `Behind` after a lost race, until it has read the rest. */
+/**
+ * What a node has learnt while it stores one batch. After it has lost the race for a segment, its replica is `Behind`
+ * the log in the store, until the node has read the segments that other nodes have appended.
+ */
 export interface Attempt {
   readonly position: "Unknown" | "Behind" | "AtEnd"
   readonly lostRaces: number

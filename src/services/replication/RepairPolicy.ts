@@ -50,7 +50,10 @@ const intervals = {
   reportAfter: Duration.seconds(6),
   /** How often a peer is told how many items all nodes have (the stable counts). They make a message longer. */
   sendStableEvery: Duration.seconds(2),
-  /** How often items that all nodes have are dropped. A request that is in flight for longer gets a snapshot. */
+  /**
+   * How often items that all nodes have are dropped. A peer's earlier request for those items may still be in flight.
+   * If it takes longer than this interval, the items may be gone, and the answer then refers the peer to a snapshot.
+   */
   truncateEvery: Duration.millis(500),
   /** If a peer that is sending missing items brings none for this long, another peer's offer may be accepted. */
   stalledAfter: Duration.seconds(2),

@@ -50,7 +50,8 @@ export const onTimer = (replica: Replica): void => {
 
 /**
  * Marks a hub as suspected, so the topology chooses the next hub. The next push repeats the items that the old hub
- * lacks. Long items are only offered (see `Offers`), because a hub on a slow link is suspected again and again.
+ * lacks. Long items are only offered (see `Offers`). A hub on a slow link is suspected again and again, and if each
+ * suspicion sent those items again, the retransmissions would fill the link.
  */
 const suspect = (replica: Replica, hub: Peer): void => {
   onSuspected(hub)
