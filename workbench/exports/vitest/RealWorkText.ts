@@ -1,5 +1,4 @@
 /** Describes the real timers and I/O for which a simulation has waited in vain. */
-import { Array as Arr } from "effect"
 import * as Site from "./Site.ts"
 
 /** Names these resources of Node, or else a promise, and the remedies. `places` are further lines that started them. */
@@ -13,9 +12,10 @@ export const abandoned = (
   const names = found.map(({ count, kind }) => (count === 1 || !kind.several ? kind.one : `${count} ${kind.several}`))
   const what = names.length === 0 ? "a promise" : new Intl.ListFormat("en-GB").format(names)
   const mayBeFull = [childProcess, pipe].every((kind) => found.some((each) => each.kind === kind))
+  const started = new Set([...Site.distinct(works.map(({ site }) => site)), ...places])
   return [
     `The simulation stopped waiting for ${what} after ${patienceMillis / 1000} s of real time.`,
-    ...Arr.union(Site.distinct(works.map(({ site }) => site)), places).flatMap((place) => Site.quote("started", place)),
+    ...[...started].flatMap((place) => Site.quote("started", place)),
     "The program may be stuck in real time too.",
     ...(mayBeFull
       ? ["A child process blocks when a pipe is full, so read or ignore both its stdout and its stderr."]

@@ -242,7 +242,9 @@ export const waits = (trace: Trace.Trace): ReadonlyArray<string> => {
     const title = `${where}${at.isInterrupted ? ", in spite of an interruption" : ""}:`
     return lines.length === 0 ? [] : [[title, ...lines].join("\n")]
   }
-  const test = alive.find((at) => at.of.origin === undefined && textOf(at).length > 0)
+  const unforked = alive.filter((at) => originOf(at) === undefined && textOf(at).length > 0)
+  // A wrapper around the whole test, such as `TestClock.withLive`, runs it in a fiber that no line has forked.
+  const test = unforked.find((at) => at.of.origin === undefined) ?? (unforked.length === 1 ? unforked[0] : undefined)
   const texts = alive
     .filter((at) => at !== test)
     .slice(-limits.steps)

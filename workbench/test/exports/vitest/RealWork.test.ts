@@ -156,7 +156,10 @@ it.effect("a test that waits for a blocked child process names the line that sta
       yield* Stream.runDrain(child.stdout)
     }).pipe(Effect.provide(NodeServices.layer))
     const message = yield* Effect.provideService(firstMessage(test), Patience, 500)
-    assert.match(message, /stopped waiting for a child process and \d open pipes .*\n +started: const child = /)
+    assert.match(
+      message,
+      /stopped waiting for a child process and \d open pipes .*\n +started: const child = .*\nThe program /
+    )
     assert.match(message, /may be stuck in real time too[^]*\nThe test waits:\n +in: yield\* Stream\.runDrain/)
   })
 )

@@ -318,9 +318,15 @@ layer(resultsOf(sharing, `npx vitest run -c ${otherConfig}`, otherConfig), optio
     )
   )
 
-  it.effect.each(["it.simulated", "it.cluster"])("names the line at which %s waits under withLive", (kind) =>
+  it.effect.each([
+    ["it.simulated", "The test"],
+    ["it.cluster", "A fiber"]
+  ] as const)("names the line at which %s waits under withLive", ([kind, who]) =>
     Effect.map(resultOf(`live in ${kind}`), ({ errors }) =>
-      assert.match(errors.join(), /waiting in real time[^]*\n +in .*Deferred\.await\(bell\)/)
+      assert.match(
+        errors.join(),
+        new RegExp(`waiting in real time[^]*\n${who} waits:\n +in .*Deferred\\.await\\(bell\\)`)
+      )
     )
   )
 })
