@@ -36,9 +36,10 @@ export const bodyText = (body: Decoded, length: number, named: Named, asked?: st
   const fields = Object.entries(body.fields)
   // The names show what an error has in place of a valid code.
   const showsNames = hasNames || fields.length > 1 || error !== undefined
+  const head = type === "" || Predicate.isString(body.at("type")) ? type : `type=${type}`
   const print = (room: number) => {
     const texts = fields.map(([name, field]) => `${showsNames ? `${name}=` : ""}${textOf(field, room, named)}`)
-    return type === `${asked}_ok` ? texts.join(" ") || "ok" : [type, ...texts].join(" ").trimStart()
+    return type === `${asked}_ok` ? texts.join(" ") || "ok" : [head, ...texts].join(" ").trimStart()
   }
   return fitted(length, print, named.values.length > 0 ? 2 * length : length)
 }

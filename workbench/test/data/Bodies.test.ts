@@ -11,7 +11,7 @@ describe("a decoded body", () => {
   it.each(odd)("has the node's own JSON for the reserved keys that are %s", (json) => {
     const { id, inReplyTo, type } = decoded(`{"type":${json},"msg_id":${json},"in_reply_to":${json}}`)
     assert.deepStrictEqual([type, id, inReplyTo], [json, json, json])
-    assert.strictEqual(bodyText(decoded(`{"type":${json},"value":7}`), 80, { values: [] }), `${json} 7`)
+    assert.strictEqual(bodyText(decoded(`{"type":${json},"value":7}`), 80, { values: [] }), `type=${json} 7`)
   })
 
   it.each([...odd, '"11"'])("has no code if the code of an error is %s", (json) => {
