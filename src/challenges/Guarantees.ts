@@ -144,8 +144,8 @@ export const racing: Guarantees = except(stored, {
 })
 
 /**
- * The guarantees of `services/replication`. From six nodes on, the repair relies on random peers, so a few among many
- * are slow to meet, and rarely a write is late.
+ * The guarantees of `services/replication`. The repair goes hop by hop, and relies on random peers. So a write is
+ * occasionally late on a long route, and a few nodes among many are slow to meet. `docs/replication.md` has figures.
  */
 export const replicated: Guarantees = except(
   { ...eventual(10, "a third of the nodes", "any route"), levels: ["memory", "synced", "replicated"] },
