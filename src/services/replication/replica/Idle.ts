@@ -66,7 +66,7 @@ export const onNewItems = ({ idle }: Replica): void => void (idle.hasAskedCollec
  */
 const peersToMeet = (replica: Replica): ReadonlyArray<Peer> => {
   const unknown = peersOf(replica).filter(({ view }) => view === undefined)
-  if (unknown.length <= fewLagging) {
+  if (replica.peers.size <= maxAsked) {
     return unknown
   }
   return unknown.length === replica.peers.size ? someOf(replica, unknown, maxAsked) : []
