@@ -87,7 +87,7 @@ const register = (scheduler: DefaultScheduler.DefaultScheduler): void => {
   }, FailedTest.usualTimeout())
 }
 
-/** Adds the last `beforeEach` hook of each test. The search runs no hooks, so their fibers must take no turns of a seed. */
+/** Adds each test's last `beforeEach` hook. The search runs no hooks, so their fibers must take no turns of a seed. */
 const afterOtherHooks = (suite: RunnerTestSuite, hook: (task: RunnerTestCase) => Promise<void> | undefined): void => {
   TestRunner.getSuiteHooks(suite).beforeEach.push(({ task }) =>
     (task.suite ?? task.file) === suite ? hook(task) : undefined
