@@ -1,12 +1,16 @@
 /** A bucket of JetStream: a key-value store on the server, whose revisions allow compare-and-set. */
 import type { StreamAPI } from "@nats-io/jetstream"
-import { Context, Duration, Effect, Option, Predicate, Schedule, Schema, Stream } from "effect"
+import { Context, Duration, Effect, Option, Schedule, Schema, Stream } from "effect"
 import { parseJson } from "../../src/protocol/Json.ts"
 import * as Policy from "../../src/services/Policy.ts"
 import { jetStream, Nats } from "./Nats.ts"
-import { Disconnected, fromClient, type NatsError, NoAnswer, Refused, tooLong } from "./NatsError.ts"
+import { Disconnected, fromClient, type NatsError, NoAnswer, Refused } from "./NatsError.ts"
+import * as ReplicatedWrite from "./ReplicatedWrite.ts"
 
-/** Definite: the key is not at the expected revision, or exists though it was to be created. */
+/**
+ * The key is not at the expected revision, or exists though it was to be created. Among several servers, this is definite
+ * only if the bucket was opened with `confirm`.
+ */
 export class Conflict extends Schema.TaggedError<Conflict>()("Conflict", { text: Schema.String }) {
   override readonly message = this.text
 }
@@ -18,6 +22,8 @@ export interface BucketOptions {
   /** Lets any replica answer reads, so they may be stale. Otherwise the leader answers reads. */
   readonly readsAnywhere?: boolean
   readonly observer?: Observer | undefined
+  /** Runs a {@link fence} of this bucket. Among several servers, a conflict is reported only after it has succeeded. */
+  readonly confirm?: Effect.Effect<void, NatsError> | undefined
 }
 
 /** Is called when an operation begins. The returned function gets its entry, and may withhold the result. */
@@ -41,7 +47,7 @@ export const Replicas = Context.Reference<number>("glomers/nats/Bucket/Replicas"
 export const open = Effect.fn("Bucket.open")(function* <A>(
   name: string,
   schema: Schema.Codec<A, Schema.Json>,
-  { observer = () => () => Effect.void, readsAnywhere = false, timeToLive }: BucketOptions = {}
+  { confirm, observer = () => () => Effect.void, readsAnywhere = false, timeToLive }: BucketOptions = {}
 ) {
   const { hasOtherServers, request } = yield* Nats
   const buckets = yield* client
@@ -67,16 +73,21 @@ export const open = Effect.fn("Bucket.open")(function* <A>(
       )
     )
 
+  const putConfirmed = confirm && (yield* ReplicatedWrite.conditional(confirm))
+  const put = (key: string, text: string, options?: { readonly previousSeq: number }) => {
+    if (!hasOtherServers()) {
+      return request(() => kv.put(key, text, options))
+    }
+    return options && putConfirmed
+      ? putConfirmed(`$KV.${name}.${key}`, text, options.previousSeq)
+      : request(() => kv.put(key, text, options).catch((error) => Promise.reject(ReplicatedWrite.asIndefinite(error))))
+  }
+
   const set = Effect.fnUntraced(function* (key: string, value: A, options?: { readonly previousSeq: number }) {
     const observe = observer(name, "write")
-    const entry = yield* request(() => {
-      const text = JSON.stringify(encodeValue(value))
-      return kv.put(key, text, options).then(
-        (revision) => ({ key, revision, text }),
-        (error: unknown) => Promise.reject(hasOtherServers() ? ofReplicatedWrite(error) : error)
-      )
-    })
-    return yield* Effect.as(observe(entry), entry.revision)
+    const text = yield* Effect.try({ try: () => JSON.stringify(encodeValue(value)), catch: fromClient })
+    const revision = yield* put(key, text, options)
+    return yield* Effect.as(observe({ key, revision, text }), revision)
   })
   const setAt = (key: string, value: A, previousSeq: number) => conflicts(set(key, value, { previousSeq }))
 
@@ -121,13 +132,29 @@ export const open = Effect.fn("Bucket.open")(function* <A>(
 })
 
 /**
- * Writes a key that has no other use. Only a leader with a majority can do that, and it has then applied all earlier
- * writes. JetStream checks neither before it answers a read.
+ * Writes a key that has no other use, and returns its revision. Only a leader with a majority can do that, and it has then
+ * applied all earlier writes. JetStream checks neither before it answers a read.
  */
 export const fence = Effect.fnUntraced(function* (name: string) {
   const api = yield* jetStream
-  yield* (yield* Nats).request(() => api.publish(`$KV.${name}.=fence`, "null"))
+  const { seq } = yield* (yield* Nats).request(() => api.publish(fenceOf(name), "null"))
+  return seq
 })
+
+/**
+ * Fails unless the server that answers reads has the {@link fence} of this revision. Reads and writes travel on different
+ * connections between the servers, so a deposed leader may still get the reads while its successor gets the writes.
+ */
+export const readFence = Effect.fnUntraced(function* (name: string, revision: number) {
+  const last = yield* requestStream(name, (streams, stream) =>
+    streams.getMessage(stream, { last_by_subj: fenceOf(name) })
+  )
+  if (last === null || last.seq < revision) {
+    return yield* new Disconnected({ text: `a deposed leader of ${name} still answers` })
+  }
+})
+
+const fenceOf = (name: string): string => `$KV.${name}.=fence`
 
 /** Whether a bucket has an entry, or has overwritten it. A lost revision may be reused, so contents are compared. */
 export const hasStored = Effect.fnUntraced(function* (name: string, { key, revision, text }: Entry) {
@@ -211,25 +238,5 @@ const requestStream = Effect.fnUntraced(function* <A>(name: string, ask: (api: S
   return yield* request(() => api.jetstreamManager(false).then(({ streams }) => ask(streams, `KV_${name}`)))
 })
 
-/**
- * JetStream's codes for an outdated revision. nats-server 2.9 always answers 10071. Newer versions (seen with 2.15)
- * answer 10164 while another write to a replicated key is in flight.
- */
-const outdated: ReadonlySet<number> = new Set([10071, 10164])
-
-/**
- * Makes JetStream's error for a write indefinite, unless every replica refuses that write. A leader whose storage is
- * full, for instance, may report so after the other replicas have stored the value.
- */
-const ofReplicatedWrite = (error: unknown): unknown =>
-  Predicate.hasProperty(error, "code") &&
-  Predicate.isNumber(error.code) &&
-  !outdated.has(error.code) &&
-  error.code !== tooLong
-    ? new Error(fromClient(error).text)
-    : error
-
 const conflicts = <A>(update: Effect.Effect<A, NatsError>): Effect.Effect<A, NatsError | Conflict> =>
-  Effect.mapError(update, (error) =>
-    error._tag === "Refused" && outdated.has(error.code) ? new Conflict({ text: error.text }) : error
-  )
+  Effect.mapError(update, (error) => (ReplicatedWrite.isLostRace(error) ? new Conflict({ text: error.text }) : error))

@@ -9,15 +9,15 @@
  *
  * Among several servers, a deposed leader still answers reads until it learns of its successor. So a read is confirmed:
  * it waits for a `Bucket.fence`, which all waiting reads share, reads again, and returns the newer entry. A deposed
- * leader that is cut off cannot write the fence, and one that can be reached learns of its successor from it. A
- * compare-and-set that succeeds needs no confirmation, since its write checks the revision.
+ * leader can neither write the fence nor return it when it is read back. A compare-and-set that succeeds needs no
+ * confirmation, since its write checks the revision. `ReplicatedWrite.ts` confirms the refusal of such a write.
  *
  * One server is linearizable as long as its disk keeps its data. It acknowledges before it syncs (nats-server issue
  * 7564), so without `sync_interval: always` a power failure may lose two minutes of writes; a crash of its process does
  * not. `workbench/docs/clusters.md` lists the known problems of several servers.
  */
 import { createHash } from "node:crypto"
-import { Effect, Layer, Option, Order, Predicate, Schedule, type Schema } from "effect"
+import { Clock, Effect, Layer, Option, Order, Predicate, Schedule, type Schema } from "effect"
 import { isRawNumber, Json } from "../../src/protocol/Json.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import * as RpcError from "../../src/protocol/RpcError.ts"
@@ -117,38 +117,43 @@ export const store = Effect.fn("NatsStores.store")(function* (
   name: StoreName,
   observer?: Bucket.Observer
 ) {
-  const values = yield* open(cluster, name, observer)
   const { hasOtherServers } = yield* Nats
-  const fences = yield* GroupCommit.make({
-    run: (reads: ReadonlyArray<void>) => Effect.as(Bucket.fence(NatsCluster.bucket(cluster, name)), reads)
-  })
+  const fences = yield* makeFences(NatsCluster.bucket(cluster, name))
+  const values = yield* open(cluster, name, { observer, confirm: fences.submit() })
+  const needsFence = () => name !== "lww-kv" && hasOtherServers()
 
-  const confirm = Effect.fnUntraced(function* (key: string, first: Found) {
-    if (name === "lww-kv" || !hasOtherServers()) {
-      return first
-    }
-    yield* fences.submit()
-    const second = yield* values.read(key)
-    return revisionOf(second) > revisionOf(first) ? second : first
-  })
+  /** Reads a key again after a fence. Among several servers, either read may have reached a deposed leader. */
+  const readAgain = (key: string, first: Found) =>
+    Effect.map(values.read(key), (second) => (needsFence() && revisionOf(second) < revisionOf(first) ? first : second))
 
-  const casOnce = Effect.fnUntraced(function* (key: string, { create, from, to }: Parameters<Store["cas"]>[1]) {
+  const confirm = (key: string, first: Found, fence = fences.submit()) =>
+    needsFence() ? Effect.andThen(fence, readAgain(key, first)) : Effect.succeed(first)
+
+  const cas = Effect.fnUntraced(function* (key: string, { create, from, to }: Parameters<Store["cas"]>[1]) {
     const matches = (found: Found) =>
       Option.isSome(found) ? canonical(found.value.value) === canonical(from) : create === true
     const first = yield* values.read(key)
-    if (matches(first)) {
-      return yield* values.update(key, to, revisionOf(first))
-    }
-    const current = yield* confirm(key, first)
-    if (matches(current)) {
-      return yield* values.update(key, to, revisionOf(current))
+    let current = matches(first) ? first : yield* confirm(key, first)
+    const backOff = yield* Schedule.toStepWithSleep(afterConflict)
+    while (matches(current)) {
+      const update = Effect.as(values.update(key, to, revisionOf(current)), true)
+      if (yield* Effect.catchTag(update, "Conflict", () => Effect.succeed(false))) {
+        return
+      }
+      // Another write was faster, but may have written the same value as `from`. The conflict has waited for a fence.
+      yield* Effect.ignore(backOff(undefined))
+      current = yield* readAgain(key, current)
     }
     return yield* Option.isNone(current)
       ? absent
       : new RpcError.PreconditionFailed({ text: `current value is not ${JSON.stringify(from)}` })
-  }, Effect.asVoid)
+  })
 
-  const read = (key: string) => Effect.flatMap(values.read(key), (first) => confirm(key, first))
+  const read = Effect.fnUntraced(function* (key: string) {
+    // A read always needs its fence, so the fence begins at once.
+    const fence = needsFence() ? fences.submitUnsafe() : undefined
+    return yield* confirm(key, yield* values.read(key), fence)
+  })
 
   return {
     read: (key) =>
@@ -156,12 +161,7 @@ export const store = Effect.fn("NatsStores.store")(function* (
         Option.isSome(entry) ? Effect.succeed(entry.value.value) : Effect.fail(absent)
       ),
     write: (key, value) => Effect.asVoid(Effect.mapError(values.write(keyOf(key), value), toRpcError)),
-    cas: (key, change) =>
-      casOnce(keyOf(key), change).pipe(
-        // Another write was faster, but may have written the same value as `from`.
-        Effect.retry({ while: (error) => error._tag === "Conflict", schedule: afterConflict }),
-        Effect.mapError(toRpcError)
-      )
+    cas: (key, change) => Effect.mapError(cas(keyOf(key), change), toRpcError)
   } satisfies Store
 })
 
@@ -171,9 +171,35 @@ const revisionOf = (found: Found): number => (Option.isSome(found) ? found.value
 
 const afterConflict = Schedule.jittered(Schedule.min([Schedule.exponential("1 millis"), Schedule.spaced("100 millis")]))
 
+/**
+ * The fences of a bucket, each of which is shared by all operations that wait. A fence is read back unless an earlier one
+ * was, over the same connection and within {@link trustedMillis}.
+ */
+const makeFences = Effect.fnUntraced(function* (bucket: string) {
+  const { reconnections } = yield* Nats
+  const now = Effect.map(Clock.monotonicTimeNanos, (nanos) => ({
+    millis: Number(nanos) / 1e6,
+    reconnections: reconnections()
+  }))
+  let readBack = { millis: -Infinity, reconnections: 0 }
+  const fence = Effect.gen(function* () {
+    const started = yield* now
+    const revision = yield* Bucket.fence(bucket)
+    const { millis, reconnections } = yield* now
+    if (millis - readBack.millis > trustedMillis || reconnections !== readBack.reconnections) {
+      yield* Bucket.readFence(bucket, revision)
+      readBack = started
+    }
+  })
+  return yield* GroupCommit.make({ run: (waiting: ReadonlyArray<void>) => Effect.as(fence, waiting) })
+})
+
+/** How long a leader that has returned a fence is trusted. Its followers wait at least 4 s before they replace it. */
+const trustedMillis = 500
+
 /** Timestamps of a cluster: the revisions of a key that is written once per timestamp. */
 const timestamps = (cluster: NatsCluster.ClusterName, observer?: Bucket.Observer) =>
-  Effect.map(open(cluster, "lin-tso", observer), ({ write }) => ({
+  Effect.map(open(cluster, "lin-tso", { observer }), ({ write }) => ({
     next: Effect.mapError(write("ts", null), toRpcError)
   }))
 
@@ -194,18 +220,22 @@ const openExisting = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterNa
   return yield* Effect.forEach(used, (name) => open(cluster, name))
 })
 
-const open = (cluster: NatsCluster.ClusterName, name: (typeof names)[number], observer?: Bucket.Observer) =>
+const open = (
+  cluster: NatsCluster.ClusterName,
+  name: (typeof names)[number],
+  { confirm, observer }: Pick<Bucket.BucketOptions, "confirm" | "observer"> = {}
+) =>
   Bucket.open(NatsCluster.bucket(cluster, name), Json, {
+    confirm,
     readsAnywhere: name === "lww-kv",
     observer: name.startsWith("lin-") ? observer : undefined
   })
 
 const absent = new RpcError.KeyDoesNotExist({ text: "key does not exist" })
 
-const toRpcError = (error: NatsError | Bucket.Conflict | RpcError.RpcError): RpcError.RpcError => {
+const toRpcError = (error: NatsError | RpcError.RpcError): RpcError.RpcError => {
   switch (error._tag) {
     case "Disconnected":
-    case "Conflict":
       return new RpcError.TemporarilyUnavailable({ text: error.text })
     case "NoAnswer":
       return new RpcError.Timeout({ text: error.text })

@@ -66,7 +66,9 @@ const isLost = Effect.fnUntraced(
       return false
     }
     // A server that is merely behind may have answered.
-    yield* (yield* Nats).hasOtherServers() ? Bucket.fence(name) : Effect.void
+    if ((yield* Nats).hasOtherServers()) {
+      yield* Bucket.readFence(name, yield* Bucket.fence(name))
+    }
     return !(yield* Bucket.hasStored(name, entry))
   },
   // A server that is starting may not have loaded the bucket yet.

@@ -138,7 +138,7 @@ const layerThreeOrExited = (args: ReadonlyArray<string>): Layer.Layer<NatsServer
   )
 
 /** Free ports of the loopback interface. */
-const freePorts = Effect.fnUntraced(function* (count: number) {
+export const freePorts = Effect.fnUntraced(function* (count: number) {
   const ports = Effect.forEach(Array.range(1, count), () =>
     Effect.map(
       Effect.acquireRelease(

@@ -2,12 +2,13 @@
  * Failures of other servers, as a process sees them whose own connection lasts. One real server stands in for all of
  * them, so each failure happens exactly when the test wants it. `NatsNode.slow.test.ts` has three real servers.
  */
+import { setTimeout } from "node:timers/promises"
 import { assert, describe, it } from "@effect/vitest"
-import { type Msg, type NatsConnection, TimeoutError } from "@nats-io/transport-node"
-import { Array, Duration, Effect, Fiber, Layer, Queue, Schedule, Schema } from "effect"
+import { type Msg, type MsgHdrs, type NatsConnection, TimeoutError } from "@nats-io/transport-node"
+import { Array, Duration, Effect, Fiber, Layer, Option, Queue, Schedule, Schema } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
-import { LinKv } from "../../../src/services/kv/Kv.ts"
+import { fromStore, LinKv } from "../../../src/services/kv/Kv.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
 import * as Bucket from "../../nats/Bucket.ts"
@@ -23,23 +24,69 @@ const n0 = NodeId.make("n0")
 const membership = { cluster, candidate: { challenge: "1", strategy: "test", build: "1", size: 1 } }
 
 /** Answers a request to JetStream. `ask` passes it on to the real server. */
-type Answer = (subject: string, ask: () => Promise<Msg>, timeoutMillis?: number) => Promise<Msg>
+type Answer = (
+  subject: string,
+  ask: () => Promise<Msg>,
+  timeoutMillis: number | undefined,
+  body: string
+) => Promise<Msg>
 
 /** Runs an effect as if it were connected to one of several servers, where `answer` plays JetStream. */
 const amongServers = (answer: Answer = (_, ask) => ask()) =>
   Effect.updateService(Nats, (nats) => {
     const request: NatsConnection["request"] = (subject, data, options) =>
-      answer(subject, () => nats.connection.request(subject, data, options), options?.timeout)
-    const connection = Object.create(nats.connection, { request: { value: request } }) as NatsConnection
-    return { ...nats, connection, hasOtherServers: () => true }
+      answer(
+        subject,
+        () => nats.connection.request(subject, data, options),
+        options?.timeout,
+        Buffer.from(data ?? "").toString()
+      )
+    const requestMany: NatsConnection["requestMany"] = async (subject, data, options) =>
+      (async function* () {
+        const timeIsOver = setTimeout(options!.maxWait, undefined, { ref: false })
+        yield await request(subject, data, { ...options, timeout: options!.maxWait! })
+        await timeIsOver
+      })()
+    return replacing(nats, { request, requestMany })
   })
+
+/**
+ * Runs an effect as if a deposed leader received its conditional writes too, and refused them at once. The real server
+ * is its successor, whose answer to such a write comes later, or is lost.
+ */
+const withDeposedLeader = (refuse: () => Promise<Msg>, successor: "answers" | "is not heard") =>
+  Effect.updateService(Nats, (nats) => {
+    const request: NatsConnection["request"] = (subject, data, options) => {
+      const answer = nats.connection.request(subject, data, options)
+      return isConditional(options?.headers) ? answer.then(refuse) : answer
+    }
+    const requestMany: NatsConnection["requestMany"] = async (subject, data, options) => {
+      const answers = await nats.connection.requestMany(subject, data, options)
+      return (async function* () {
+        yield await refuse()
+        for await (const answer of answers) {
+          yield* successor === "answers" ? [answer] : []
+        }
+      })()
+    }
+    return replacing(nats, { request, requestMany })
+  })
+
+const replacing = (nats: Nats["Service"], methods: Partial<NatsConnection>): Nats["Service"] => ({
+  ...nats,
+  connection: Object.assign(Object.create(nats.connection) as NatsConnection, methods),
+  hasOtherServers: () => true
+})
 
 const refusal = (code: number, description: string) => {
   const data: Uint8Array = Buffer.from(JSON.stringify({ error: { code: 503, err_code: code, description } }))
-  return Promise.resolve({ data } as Msg)
+  return Promise.resolve({ data, json: () => JSON.parse(Buffer.from(data).toString()) } as Msg)
 }
+const olderRevision = () => refusal(10071, "wrong last sequence: 1")
+const writeInFlight = () => refusal(10164, "wrong last sequence")
 const noLeader = () => refusal(10008, "JetStream system temporarily unavailable")
 const timeout = () => Promise.reject(new TimeoutError())
+const isConditional = (headers?: MsgHdrs) => headers?.has("Nats-Expected-Last-Subject-Sequence")
 const isWrite = (subject: string) => subject.startsWith("$KV.")
 
 const until = <E, R>(condition: Effect.Effect<boolean, E, R>) =>
@@ -117,6 +164,70 @@ describe.skipIf(!NatsServer.isInstalled)("a store among several servers", () => 
         isDeposed = true
         yield* cas("k", { from: 3, to: 4, create: false })
       }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("answers no read while its writes reach the successor, and its reads only the deposed leader", () =>
+    Effect.gen(function* () {
+      let isDeposed = false
+      // The deposed leader answers as the real server did the last time before.
+      const answers = new Map<string, Promise<Msg>>()
+      const { cas, read, write } = yield* NatsStores.store(cluster, "lin-kv").pipe(
+        amongServers((subject, ask, _, body) => {
+          const request = `${subject} ${body}`
+          return isDeposed && !isWrite(subject) ? answers.get(request)! : answers.set(request, ask()).get(request)!
+        })
+      )
+      yield* Effect.all([write("k", 1), read("k"), write("k", 2)])
+      // An election takes longer than this.
+      yield* Effect.sleep("600 millis")
+      isDeposed = true
+      assert.strictEqual((yield* Effect.flip(read("k")))._tag, "TemporarilyUnavailable")
+      assert.strictEqual((yield* Effect.flip(cas("k", { from: 2, to: 3 })))._tag, "TemporarilyUnavailable")
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live.each([
+    { reason: "an older revision", refuse: olderRevision },
+    { reason: "a write in flight", refuse: writeInFlight }
+  ])("applies each increment once, although a deposed leader refuses them all for $reason", ({ refuse }) =>
+    Effect.gen(function* () {
+      const store = yield* NatsStores.store(cluster, "lin-kv").pipe(withDeposedLeader(refuse, "answers"))
+      yield* Effect.all([store.write("n", 0), store.write("n", 0)])
+      const numbers = fromStore("lin-kv", store).collection({ key: Schema.String, value: Schema.Int })
+      yield* store.cas("n", { from: 0, to: 1 })
+      const increment = numbers.update("n", (n) => Option.getOrThrow(n) + 1)
+      yield* Effect.replicateEffect(increment, 9, { concurrency: 3 })
+      assert.strictEqual(yield* store.read("n"), 10)
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("gives an indefinite error if only a leader with an older revision answers a compare-and-set", () =>
+    Effect.gen(function* () {
+      const { cas, write } = yield* NatsStores.store(cluster, "lin-kv").pipe(
+        withDeposedLeader(olderRevision, "is not heard")
+      )
+      yield* Effect.all([write("k", 0), write("k", 0)])
+      assert.strictEqual((yield* Effect.flip(cas("k", { from: 0, to: 1 })))._tag, "Timeout")
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live.each([
+    { when: "succeeds", outcome: "stored", fence: (ask: () => Promise<Msg>) => ask() },
+    { when: "fails", outcome: "Timeout", fence: noLeader }
+  ])("tries again after a refusal for a write in flight only if a fence succeeds, which $when", ({ fence, outcome }) =>
+    Effect.gen(function* () {
+      let attempts = 0
+      const { cas } = yield* NatsStores.store(cluster, "lin-kv").pipe(
+        amongServers((subject, ask) =>
+          subject.endsWith("=fence") ? fence(ask) : isWrite(subject) && ++attempts === 1 ? writeInFlight() : ask()
+        )
+      )
+      const created = cas("k", { from: 0, to: 1, create: true })
+      assert.strictEqual(
+        yield* Effect.match(created, { onSuccess: () => "stored", onFailure: ({ _tag }) => _tag }),
+        outcome
+      )
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 })
 
