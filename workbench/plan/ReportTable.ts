@@ -10,6 +10,16 @@ export const table = (outcomes: ReadonlyArray<TestReport | RunFailed>): string =
     outcomes.map((outcome) => [...row(outcome), String(outcome.seed ?? "-")])
   )
 
+/** Explains the columns of the table, for a reader who sees it for the first time. */
+export const legend = Text.columns([
+  ["strategy", "the name of the solution that was tested"],
+  ["msgs/op", "messages between servers for each operation of a client; after < comes the challenge's limit"],
+  ["median, max ms", "the time until every node returns a broadcast value, including any wait for a partition to heal"],
+  ["available", "the share of the operations that succeeded, so 1 means all"],
+  ["wall s", "the real seconds that the run took"],
+  ["seed", "repeats a simulated run; by default 0, or the first seed that begins with a partition"]
+])
+
 /** The columns that a run of Maelstrom has too. */
 export const header = ["challenge", "strategy", "verdict", "msgs/op", "median ms", "max ms", "available", "wall s"]
 

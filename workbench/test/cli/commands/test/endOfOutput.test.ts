@@ -30,10 +30,13 @@ const racy = [
 ]
 
 layer(NodeServices.layer, { excludeTestServices: true })("the output of glomers test", (it) => {
-  it.effect("for all challenges has no remark, says that it is simulated, and ends with the count", () =>
+  it.effect("for all challenges has a legend and no remark, says that it is simulated, and ends with the count", () =>
     Effect.gen(function* () {
       const { lines, stdout } = yield* glomers("test", "all", "--time-limit", "1", "--rate", "50", "--recovery", "4")
       assert.match(lines[0]!, /^challenge +strategy +verdict/)
+      for (const column of ["strategy", "msgs/op", "median, max ms", "available", "wall s", "seed"]) {
+        assert.match(stdout, new RegExp(`^${column} +[a-z]+ [a-z]`, "m"))
+      }
       assert.notMatch(stdout, /had no effect| --[a-z]/)
       assert.match(lines.at(-1)!, /^Simulated .*: 14 of 14 valid$/)
     })
