@@ -22,10 +22,13 @@ export const make = (data: PageData): Conclusion => {
     const nodes = [...had, ...lacked]
     return {
       isValid,
-      headline:
-        lacked.length > 0
+      // The headline of a warning alone would read like that of an invalid run.
+      headline: [
+        ...(isValid ? [{ text: "Valid, with a warning.", isBad: false }] : []),
+        ...(lacked.length > 0
           ? Moment.headline(had.length, nodes.length)
-          : [{ text: Finding.headline(problem), isBad: true }],
+          : [{ text: Finding.headline(problem), isBad: true }])
+      ],
       lead: `${Finding.lead(problem)}${isValid ? " Maelstrom accepts that; --strict does not." : ""}`,
       moment: lacked.length > 0 ? Moment.ending(nodes, had) : {}
     }

@@ -40,7 +40,9 @@ export interface Said {
 export const headline = (know: number, all: number, isOver = true): ReadonlyArray<Said> => {
   const missing = all - know
   if (know === 0) {
-    return [{ text: isOver ? (all === 1 ? "It forgot." : "Nobody knows.") : "Nobody knows yet.", isBad: isOver }]
+    return [
+      { text: isOver ? (all === 1 ? "It forgot." : "No node has the value.") : "Nobody knows yet.", isBad: isOver }
+    ]
   }
   if (missing === 0) {
     return [{ text: all === 1 ? "It knows." : `All ${inWords(all).toLowerCase()} know.`, isBad: false }]

@@ -90,6 +90,13 @@ node.run()`
     })
   )
 
+  it.effect("of a value that all nodes lack does not read like the verdict unknown", () =>
+    Effect.gen(function* () {
+      const { headline } = yield* tell("3b", 0.5, nodeOf("remember").replace("seen.add(message)", ""))
+      assert.deepStrictEqual(headline, [{ text: "No node has the value.", isBad: true }])
+    })
+  )
+
   it.effect("says that a value reached all nodes, however late", () =>
     Effect.gen(function* () {
       const patient = nodeOf("hub").replace("}, 300)", "}, 1500)")
@@ -277,6 +284,7 @@ node.run()`
       const flags = { strategy: "flood", "time-limit": "1", interventions: "lose n1 n2 1", operations }
       const { conclusion, data } = yield* NodeRun.run({ challenge: "3b", flags })
       assert.isTrue(data.summary.isValid)
+      assert.strictEqual(conclusion.headline[0]!.text, "Valid, with a warning.")
       assert.isTrue(conclusion.headline.some(({ isBad }) => isBad))
       assert.match(conclusion.lead, /Maelstrom accepts that; --strict does not\.$/)
     })
