@@ -43,7 +43,7 @@ export interface FaultEvent extends Schema.Schema.Type<typeof FaultEvent> {}
  * A message, a fault, or something that a node did on its own. A message is a step when it arrives. If it goes to a
  * client or has not arrived by the last step, it is a step when it is sent.
  *
- * - `time`: nanoseconds of the history's time.
+ * - `time`: nanoseconds of the history's time. It is 0 for a step during the setup, which precedes the history.
  * - `position`: the length of the journal when the step is complete.
  * - `node`: where the step takes effect; empty for a fault.
  * - `text`: the step in words, such as `add 3  ⇒ ok` or `n1 crashes`.

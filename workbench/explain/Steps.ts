@@ -54,7 +54,7 @@ export const make = (
         `WRONG: ${remark}`
     ]
     return {
-      time,
+      time: Math.max(0, time),
       position: Math.ceil(
         events.reduce(
           (last, { isArrival, order, reaction }) =>

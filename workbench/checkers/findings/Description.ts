@@ -66,4 +66,5 @@ export interface Citations {
   readonly cast: string
 }
 
-export const seconds = (nanos: number): string => `${(nanos / 1e9).toFixed(3)} s`
+/** A duration, or a time of the history. The setup precedes the history, and counts as its time 0. */
+export const seconds = (nanos: number): string => `${(Math.max(0, nanos) / 1e9).toFixed(3)} s`

@@ -72,6 +72,16 @@ describe("the wording", () => {
     `)
   })
 
+  it("of a step during the setup has no negative time", () => {
+    const { call, explain, send } = script("broadcast")
+    send("n0", "n1", { type: "hello" })
+    const sent = call(0, { type: "broadcast", message: 7 }, 7, {})
+    const read = call(1, { type: "read" }, null, { messages: [] }, [])
+    const facts = { node: "n1", value: 7, known: sent.index, began: read.index, alike: undefined }
+    const evidence = explain({ kind: "lost", wasAcknowledged: true, ...facts }, [sent, read], { originNanos: 1e7 })
+    assert.match(EvidenceText.lines(evidence).join("\n"), / 1 {3}0\.000 s {2}n0 → n1 {2}hello/)
+  })
+
   it("of the title of a large run", () =>
     assert.strictEqual(lose(20).explanation!.title, "The steps that lead to it. 40 other steps are left out"))
 })
