@@ -83,7 +83,15 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
     { isMinimal, run, size, tried }: Shrink.Shrunk,
     fails?: NonNullable<SmallestRun["fails"]>
   ): Smallest => ({
-    said: { name, ...size, tried, isMinimal, ...(fails && { fails }), steps: stepsOf(run.options) },
+    said: {
+      name,
+      ...size,
+      faults: Math.max(size.faults, strikesOf(run)),
+      tried,
+      isMinimal,
+      ...(fails && { fails }),
+      steps: stepsOf(run.options)
+    },
     options: run.options,
     record: run.record
   })
@@ -160,3 +168,7 @@ const stepsOf = (options: TestOptions): ReadonlyArray<string> => {
 }
 
 const maxSteps = 12
+
+/** The number of faults that struck in a run. The size of a run counts all those of a nemesis as one. */
+const strikesOf = ({ options, record }: Shrink.Run): number =>
+  [...(options.interventions ?? []), ...(record.drawnFaults ?? [])].filter(Intervention.isStrike).length

@@ -292,6 +292,26 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     })
   )
 
+  it.effect("counts each crash of a smallest run, even if a nemesis still draws them", () =>
+    Effect.gen(function* () {
+      const flags =
+        "--nemesis-targets all --nemesis-interval 2 --time-limit 5 --rate 10 --node-count 3 --availability 0"
+      const command = [
+        "test",
+        "3e",
+        "--nemesis",
+        "crash",
+        ...flags.split(" "),
+        "--json",
+        "--out",
+        yield* temporaryDirectory
+      ]
+      const { smallest } = JSON.parse((yield* Effect.provide(run(command), Bundle.layer)).stdout)
+      const crashed = stepsOf(smallest.evidence).flatMap(({ at, event }) => (event === "crash" ? at.split(",") : []))
+      assert.strictEqual(smallest.faults, crashed.length)
+    })
+  )
+
   it.effect("shows the last message before a node fell silent", () =>
     Effect.gen(function* () {
       const { reports, stdout } = yield* test("3b keeps-lock-at-duplicate")

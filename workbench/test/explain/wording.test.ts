@@ -82,6 +82,12 @@ describe("the wording", () => {
     assert.match(EvidenceText.lines(evidence).join("\n"), / 1 {3}0\.000 s {2}n0 → n1 {2}hello/)
   })
 
+  it("of a smallest run does not call each fault needed if a nemesis draws them", () => {
+    const shrunk = { nodes: 2, operations: 1, faults: 3, isMinimal: true }
+    const options = { faults: { loss: 0, duplicate: 0, reorder: 0 }, nemesis: ["crash"] }
+    assert.notInclude(Evidence.ofSmallest(lose(0), shrunk, options).explanation!.facts.join(), "needed")
+  })
+
   it("of the title of a large run", () =>
     assert.strictEqual(lose(20).explanation!.title, "The steps that lead to it. 40 other steps are left out"))
 })
