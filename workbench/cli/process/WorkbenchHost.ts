@@ -13,7 +13,7 @@ import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 /** The first major version of Node with everything that the workbench uses. Nodes also run on 20. */
 const wanted = 24
 
-/** The oldest usable version: it runs everything except WebAssembly programs. */
+/** The oldest usable version: it runs everything except WebAssembly programs. Earlier ones lack `findPackageJSON`. */
 const oldest = 22.14
 
 /** The major version, and the minor version as two decimals. */
@@ -51,7 +51,7 @@ export const require: Effect.Effect<void, CannotRun, Stdio.Stdio> = Effect.gen(f
   if (current < oldest) {
     const args = yield* (yield* Stdio.Stdio).args
     return yield* cannotRun(
-      `the workbench needs Node ${wanted}, and this is ${process.versions.node}. ` +
+      `the workbench needs Node ${oldest} or later, and this is ${process.versions.node}. ` +
         `npm can bring one along: npx -p node@${wanted} ${quoted([...program(), ...args])}`
     )
   }

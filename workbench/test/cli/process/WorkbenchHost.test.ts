@@ -29,7 +29,7 @@ describeProgram("the workbench on an old Node", (it) => {
     Effect.gen(function* () {
       const { executable } = yield* Bundle
       const folder = yield* temporaryDirectory
-      const needed = "glomers: the workbench needs Node 24, and this is 20.20.2. npm can bring one along: "
+      const needed = "glomers: the workbench needs Node 22.14 or later, and this is 20.20.2. npm can bring one along: "
       const direct = yield* testIn(folder, command, { npm_command: "" })
       assert.strictEqual(direct.status, 2)
       assert.strictEqual(direct.stderr, `${needed}npx -p node@24 node ${executable} ${command} 3b\n`)
@@ -41,7 +41,7 @@ describeProgram("the workbench on an old Node", (it) => {
   it.effect("requires 22.14 if no newer Node is installed", () =>
     Effect.gen(function* () {
       const { status, stderr } = yield* testIn(yield* temporaryDirectory, "test", {}, "22.13.1")
-      assert.include(stderr, "the workbench needs Node 24, and this is 22.13.1")
+      assert.include(stderr, "the workbench needs Node 22.14 or later, and this is 22.13.1")
       assert.strictEqual(status, 2)
     })
   )
