@@ -31,12 +31,6 @@ const cases: ReadonlyArray<readonly [string, WorkloadName, Settings, string, str
   ["stores-too-slowly own", "g-counter", busy, wrongTotal, "backlog", /^cas/],
   ["stores-too-slowly batches", "g-counter", { ...busy, nodeCount: 1 }, wrongTotal, "backlog", /^cas/],
   ["adds-alone-with-clock", "g-counter", {}, wrongTotal, "unsent", /^add/],
-  [
-    "acknowledges-and-keeps-lock",
-    "broadcast",
-    { nodeCount: 5, concurrency: 5, rate: 10, timeLimit: "2 seconds", seed: "0" },
-    "lost"
-  ],
   ["repeats-send", "kafka", slow, "duplicate", "repeated", /^send/],
   ["repeats-send", "kafka", slow, "int-poll-skip", "repeated", /^send/],
   ["renumbers-polls", "kafka", { ...alone, timeLimit: "3 seconds" }, "duplicate", "rewound", /^poll/],

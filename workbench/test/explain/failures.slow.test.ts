@@ -162,9 +162,9 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
       has: { steps: [{ notes: [{ kind: "stale", value: "1" }] }] }
     },
     {
-      what: "a node that still stores additions, and not the stale read to which a smaller run would lead",
-      command: "4 stores-too-slowly --node-count 2 --time-limit 0.5 --recovery 0.5",
-      is: { hint: "backlog", causes: ["backlog"] }
+      what: "no hint about sending if the value has reached a node that hangs",
+      command: "3b acknowledges-and-keeps-lock --strict --time-limit 2 --no-shrink",
+      is: { name: "lost", facts: ["absent"], hint: undefined, causes: ["silent-node"] }
     },
     {
       what: "no loss for a field whose number happens to be the missing amount",
@@ -289,6 +289,13 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
       assert.strictEqual(code, 0)
       assert.match(stdout, /3 of 3 valid/)
       assert.notInclude(stdout, "went-back")
+    })
+  )
+
+  it.effect("keeps a node's backlog when it shrinks, although a smaller run fails by a stale read", () =>
+    Effect.gen(function* () {
+      const { cause, hint } = yield* shown("4 stores-too-slowly --time-limit 2 --recovery 1 --seed 5")
+      assert.deepStrictEqual([cause?.kind, hint], ["backlog", "backlog"])
     })
   )
 

@@ -21,6 +21,15 @@ const call = (process: number, f: string, value: number, from: number, to: numbe
 /** Process 1 writes 2 between the write and the read of process 0. */
 const operations = (read: number) => [call(0, "write", 1, 1, 2), call(0, "read", read, 7, 8), call(1, "write", 2, 3, 4)]
 
+const entryAt = (seconds: number, type: string, process: unknown, f: string, value: unknown, error?: string) => ({
+  time: Math.round(seconds * 1e9),
+  type,
+  process,
+  f,
+  value,
+  error
+})
+
 type Entries = ReturnType<typeof call>
 
 /** Ways to write the same history. */
@@ -107,33 +116,25 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers check", (it) =
     { begin: "pause", end: "resume", listed: "n0 was paused" }
   ])("lists Jepsen's $begin as a fault, and does not hold the silence during it against a node", (fault) =>
     Effect.gen(function* () {
-      const entry = (seconds: number, type: string, process: unknown, f: string, value: unknown, error?: string) => ({
-        time: Math.round(seconds * 1e9),
-        type,
-        process,
-        f,
-        value,
-        error
-      })
       const history = (hasFault: boolean) =>
         [
-          entry(0, "invoke", 2, "broadcast", 7),
+          entryAt(0, "invoke", 2, "broadcast", 7),
           // These faults are over before the first operation of the proof.
           ...[1, 2, 3, 4, 5, 6].flatMap((tenth) => [
-            entry(tenth / 10, "info", "nemesis", fault.begin, { n1: "done" }),
-            entry(tenth / 10, "info", "nemesis", fault.end, { n1: "done" })
+            entryAt(tenth / 10, "info", "nemesis", fault.begin, { n1: "done" }),
+            entryAt(tenth / 10, "info", "nemesis", fault.end, { n1: "done" })
           ]),
-          entry(2, "ok", 2, "broadcast", 7),
-          entry(3, "info", "nemesis", fault.begin, "one"),
-          entry(4, "info", "nemesis", fault.begin, { n0: "done" }),
+          entryAt(2, "ok", 2, "broadcast", 7),
+          entryAt(3, "info", "nemesis", fault.begin, "one"),
+          entryAt(4, "info", "nemesis", fault.begin, { n0: "done" }),
           ...[5, 10].flatMap((at) => [
-            entry(at, "invoke", 1, "read", null),
-            entry(at + 5, "fail", 1, "read", null, "net-timeout")
+            entryAt(at, "invoke", 1, "read", null),
+            entryAt(at + 5, "fail", 1, "read", null, "net-timeout")
           ]),
-          entry(16, "info", "nemesis", fault.end, "all"),
-          entry(17, "info", "nemesis", fault.end, { n0: "done", n1: "already-running" }),
-          entry(18, "invoke", 0, "read", null),
-          entry(19, "ok", 0, "read", [])
+          entryAt(16, "info", "nemesis", fault.end, "all"),
+          entryAt(17, "info", "nemesis", fault.end, { n0: "done", n1: "already-running" }),
+          entryAt(18, "invoke", 0, "read", null),
+          entryAt(19, "ok", 0, "read", [])
         ].filter(({ process }) => hasFault || process !== "nemesis")
       const [struck, calm] = [yield* check(history(true), "broadcast"), yield* check(history(false), "broadcast")]
       assert.include(struck.stdout, `Faults in force meanwhile:\n        3.000 s to  17.000 s  ${fault.listed}\n`)

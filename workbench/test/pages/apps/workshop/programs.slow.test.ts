@@ -28,8 +28,8 @@ const programs: { readonly [name: string]: RegExp | "valid" } = {
   "4 sends-delta-once": /^In general, .* every acknowledged addition reaches the answering node/,
   "4 repeats-delta": /^In general, .* counts there exactly once/,
   "5a log-in-memory": "valid",
-  "5b polls-empty-follower": /^In general, every node has to return all acknowledged records/,
-  "5b lowers-commits": /Can a commit replace a greater offset\?$/,
+  "5b polls-empty-follower": /^No message with the write of step \d+ was sent to n1/,
+  "5b lowers-commits": /^In general, a committed offset must never go back/,
   "5b interleaves-offsets": /^In general, .* still on its way/,
   // The program misses the workshop's limit, and in some runs an earlier commit replaces a later commit.
   "5c asks-store-for-each-record": /^A message between the nodes can carry many requests\./,
