@@ -16,7 +16,7 @@ export type Rpcs<R extends AnyRpc> = AnyRpcs<R> & { readonly [Rpc in R as Rpc["t
    * or one for a call that is not in the group, is a type error. Dies if one of the calls already has a handler.
    *
    * A handler receives the decoded request. Its failure becomes an error reply, and its defect a reply of code 13.
-   * Every request has a fiber of its own.
+   * Each request runs in a fiber of its own, unless its handler returns a finished result, such as `Effect.succeed`.
    *
    * ```ts
    * const layer = Counter.toLayer(

@@ -25,7 +25,7 @@
  * Layer.succeed(Policy.RpcTimeout, Duration.millis(200))
  * ```
  */
-import { Context, Duration, Effect, Schedule } from "effect"
+import { Cause, Context, Duration, Effect, Schedule } from "effect"
 import type { RpcError } from "../protocol/RpcError.ts"
 import * as Time from "./Time.ts"
 
@@ -134,22 +134,22 @@ export const unlessInvalid = (schedule: Retry): Retry =>
   Schedule.while(schedule, ({ input }) => input._tag !== "NotSupported" && input._tag !== "MalformedRequest")
 
 /**
- * The steps of a call with this schedule. There is at least one, and a step without a delay lasts {@link RpcTimeout},
- * or {@link WaitTimeout} if that is infinite.
+ * The lengths of the steps of a call with this schedule. There is at least one, and a step without a delay lasts
+ * {@link RpcTimeout}, or {@link WaitTimeout} if that is infinite.
  */
-export const stepsOfCall = (schedule: Schedule.Schedule<unknown>): Schedule.Schedule<unknown> =>
+export const stepsOfCall = (schedule: Schedule.Schedule<unknown>): Schedule.Schedule<Duration.Duration> =>
   Schedule.fromStepWithMetadata(
     Effect.zipWith(Schedule.toStep(schedule), defaultStep, (step, standard) => {
       // Each run of the schedule has its own state, as in Effect's schedules.
       let last = standard
       return ({ attempt, elapsedSincePrevious, input, now }) => {
         // After a pause of the node, `Schedule.fixed` gives no delay to catch up. A longer step would keep it behind.
-        const ifZero = elapsedSincePrevious > 2 * Duration.toMillis(last) ? last : standard
-        const next = Effect.map(step(now, input), ([, delay]) => (Duration.isPositive(delay) ? delay : ifZero))
-        return Effect.map(attempt === 1 ? Effect.orElseSucceed(next, () => standard) : next, (delay) => [
-          delay,
-          (last = delay)
-        ])
+        const ifZero = elapsedSincePrevious > Duration.toMillis(last) + 1 ? last : standard
+        const next = Effect.matchEffect(step(now, input), {
+          onSuccess: ([, delay]) => Effect.succeed(Duration.isPositive(delay) ? delay : ifZero),
+          onFailure: () => (attempt === 1 ? Effect.succeed(standard) : Cause.done(last))
+        })
+        return Effect.map(next, (delay): [Duration.Duration, Duration.Duration] => [delay, (last = delay)])
       }
     })
   )

@@ -1,4 +1,4 @@
-/** Lets a test see the defects of a node, and end the node without advancing its clock. */
+/** Lets a test see the defects of a node, play its peers, and end the node without advancing its clock. */
 import { Cause, Context, Effect } from "effect"
 import type { Message } from "../protocol/Message.ts"
 
@@ -17,6 +17,9 @@ export interface TestHooks {
 export const TestHooks = Context.Reference<TestHooks>("glomers/services/TestHooks", {
   defaultValue: () => ({ onFailure: () => Effect.void, onHalt: () => Effect.void, endOfGrace: Effect.never })
 })
+
+/** Whether a test plays the node's peers and stores, without a network between them. */
+export const HasFakePeers = Context.Reference<boolean>("glomers/services/HasFakePeers", { defaultValue: () => false })
 
 /** Passes a defect to the test's hooks. An expected error, such as a timeout, is not passed on. */
 export const reportDefect = (cause: Cause.Cause<unknown>, message?: Message): Effect.Effect<void> =>

@@ -22,11 +22,52 @@ export const monotonic = <Output, Input>(
 ): Schedule.Schedule<Output, Input> =>
   Schedule.fromStep(
     Effect.map(
-      Effect.cached(Schedule.toStep(schedule)),
+      Effect.cached(Schedule.toStep(punctual(schedule, unknownDuration))),
       (start) => (_wallMillis: number, input: Input) =>
         Effect.flatMap(start, (step) => Effect.flatMap(nowMillis, (now) => step(now, input)))
     )
   )
+
+/**
+ * Hides the inaccuracy of real timers from a schedule. A timer that fires a little early would give `Schedule.fixed` an
+ * extra step for the rest, and one that fires a little late would cost `Schedule.upTo({ duration })` its last step. So
+ * the schedule sees the time at which the timer was due, and the next delay makes up for the difference. A longer
+ * lateness, such as a pause of the process, is not hidden.
+ *
+ * `workMillis` returns how long the caller has worked between the last timer and this step.
+ */
+export const punctual = <Output, Input, Env>(
+  schedule: Schedule.Schedule<Output, Input, never, Env>,
+  workMillis: () => number = () => 0
+): Schedule.Schedule<Output, Input, never, Env> =>
+  Schedule.fromStep(
+    Effect.map(Schedule.toStep(schedule), (step) => {
+      // Each run of the schedule has its own state, as in Effect's schedules.
+      let due = -Infinity
+      let tolerance = 0
+      return (now: number, input: Input) => {
+        const expected = now < due ? due : due + workMillis()
+        const time = Math.abs(now - expected) <= tolerance ? expected : now
+        return Effect.map(step(time, input), ([output, delay]): [Output, Duration.Duration] => {
+          const millis = Duration.toMillis(delay)
+          due = time + millis
+          tolerance = Math.min(Math.max(millis / 2, toleranceMillis.minimum), toleranceMillis.maximum)
+          // Timers count whole milliseconds. The remainder is carried over, since `due` is exact.
+          const late = Math.trunc(now - time)
+          return [output, late === 0 ? delay : Duration.millis(Math.max(millis - late, millis / 2))]
+        })
+      }
+    })
+  )
+
+/**
+ * A timer counts as punctual if it is off by at most half of its delay, within these bounds. Node's timers fire up to a
+ * millisecond early, and the wall clock drops the fraction of another.
+ */
+const toleranceMillis = { minimum: 2, maximum: 50 }
+
+/** The work between two retries may take any time, so only early timers can be recognised. */
+const unknownDuration = (): number => Infinity
 
 /** Like `Effect.retry`, with a {@link monotonic} schedule. */
 export const retry = <A, E, R>(

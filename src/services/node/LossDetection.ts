@@ -1,47 +1,63 @@
 /**
  * The rule that keeps retransmissions from filling a slow link.
  *
- * A call sends its request at every step of its schedule, unless that would probably cost more than a bound. Such a
- * call holds back: it sends a short probe instead, and resends once a later call has been answered, which shows a loss
- * as in TCP's RACK-TLP (RFC 8985).
+ * A call resends its request at every step of its schedule, if the request is short and the retransmissions in flight to
+ * its receiver are within a budget. Otherwise the call _holds back_: it sends a short probe instead, and resends once
+ * a later call has been answered, which shows a loss as in TCP's RACK-TLP (RFC 8985).
+ *
+ * A retransmission is _in flight_ until a call that began after it has been answered. The rule measures no time, so it
+ * works the same on a distant link as on a near one.
  */
-import { isLongerThan } from "../../protocol/JsonText.ts"
 import type { NodeLimits } from "../shared/NodeLimits.ts"
 
-/** What a node has observed of another node or a store. All calls to that receiver share it. */
+/** The length of the longest short request. If a test lowers the limits, it stays above the cost of a probe. */
+export const maxShortLength = (limits: NodeLimits): number => Math.max(limits.messageCharacters / 128, 256)
+
+/** The characters that may be in flight to one receiver. With a larger budget, they alone delay a call past its end. */
+export const budgetOf = (limits: NodeLimits): number => maxShortLength(limits) / 4
+
+/** What a node has sent to another node or a store, and observed of it. All calls to that receiver share it. */
 export interface Receiver {
   /** The id of the newest request that the receiver has answered. */
   readonly newestAnswered: number
-  /** The total number of steps by which its replies were late, since the last reply within the first step of a call. */
-  readonly lateSteps: number
+  /** The characters of all retransmissions so far. The link carries them in order, so this counts positions. */
+  readonly resent: number
+  /** The position up to which the retransmissions have left the link. */
+  readonly departed: number
+  /** The call that has sent all retransmissions from a position on. */
+  readonly lastResender: { readonly id: number; readonly from: number } | undefined
+  /** Whether its last reply came within the first step of its call. */
+  readonly isPrompt: boolean
   /** The number of probes that were sent to the receiver. */
   readonly probes: number
   /** For how many steps a call relies on probes. It doubles each time, as the link may only be very slow. */
   readonly maxSteps: number
 }
 
-export const unknownReceiver: Receiver = { newestAnswered: 0, lateSteps: 0, probes: 0, maxSteps: 16 }
+export const unknownReceiver: Receiver = {
+  newestAnswered: 0,
+  resent: 0,
+  departed: 0,
+  lastResender: undefined,
+  isPrompt: true,
+  probes: 0,
+  maxSteps: 16
+}
 
-/**
- * Whether a call holds back, given its receiver at the call's start. A receiver that has been late is either behind a
- * slow link, or was cut off and now gets a backlog. So the cost counts one more transmission for each late step.
- */
-export const holdsBack = (limits: NodeLimits, request: unknown, { lateSteps }: Receiver): boolean =>
-  isLongerThan(request, maxCost(limits) / (1 + lateSteps))
+/** What the retransmission of a request costs, and what it may cost. */
+export interface Cost {
+  readonly characters: number
+  /** Whether the request or its reply could fill a slow link alone. */
+  readonly isLong: boolean
+  /** See {@link budgetOf}. */
+  readonly budget: number
+  /** Whether the reply to a probe tells a slow handler from a loss. */
+  readonly reportsHandlers: boolean
+}
 
-/** The bound, in characters. If a test lowers the limits, it stays above the cost of a probe and its reply. */
-export const maxCost = (limits: NodeLimits): number => Math.max(limits.messageCharacters / 128, 256)
-
-/** Records a reply that came `lateSteps` after the first step of its call, or, without them, after the call's end. */
-export const withReply = (receiver: Receiver, inReplyTo: number, lateSteps: number | undefined): Receiver => ({
-  newestAnswered: Math.max(receiver.newestAnswered, inReplyTo),
-  lateSteps: lateSteps === 0 ? 0 : receiver.lateSteps + (lateSteps ?? 0),
-  probes: receiver.probes,
-  maxSteps: lateSteps === 0 ? unknownReceiver.maxSteps : receiver.maxSteps
-})
-
-/** A call that holds back. */
+/** A call that waits for its reply. */
 export interface Call {
+  readonly id: number
   /** The id of the first call that began after its last transmission. */
   readonly firstLaterId: number
   /** The number of steps at which it has held back since then. */
@@ -52,15 +68,55 @@ export interface Call {
 
 export type Decision = "Send" | "Probe" | "Wait"
 
-/** Decides what a call that holds back does at a step of its schedule, other than the first. */
-export const decide = (call: Call, receiver: Receiver): readonly [Decision, Receiver] => {
-  if (receiver.newestAnswered >= call.firstLaterId) {
+/** Decides what a call does at a step of its schedule, other than the first. */
+export const decide = (call: Call, cost: Cost, receiver: Receiver): readonly [Decision, Receiver] => {
+  if (!cost.isLong && chargeOf(call, cost, receiver) <= cost.budget) {
+    return ["Send", receiver]
+  }
+  // A later reply shows that the request has left the link, but its handler may only be slow. So a long call asks.
+  const hasLeftLink = receiver.newestAnswered >= call.firstLaterId
+  const asks = cost.isLong && cost.reportsHandlers
+  if (hasLeftLink && !asks) {
     return ["Send", receiver]
   }
   if (call.steps >= receiver.maxSteps) {
     // Without this limit, a call would wait for ever for a receiver that ignores probes, such as a test's fake peer.
     return ["Send", { ...receiver, maxSteps: 2 * receiver.maxSteps }]
   }
-  const hasAnotherCallProbed = receiver.probes > call.probes
-  return hasAnotherCallProbed ? ["Wait", receiver] : ["Probe", { ...receiver, probes: receiver.probes + 1 }]
+  // While the receiver stays silent, its calls share their probes.
+  const isShared = receiver.probes > call.probes && !(asks && (hasLeftLink || call.steps === 0))
+  return isShared ? ["Wait", receiver] : ["Probe", { ...receiver, probes: receiver.probes + 1 }]
 }
+
+/**
+ * The characters that count against the budget. While replies are prompt, a call's own latest retransmissions are free,
+ * so a lone call obeys its schedule. A late reply may mean a slow link. There, a caller that sends one batch after
+ * another would delay each batch with the copies of the last one, so the request has to fit into the budget twice.
+ */
+const chargeOf = ({ id }: Call, { characters }: Cost, { departed, isPrompt, lastResender, resent }: Receiver): number =>
+  isPrompt ? (lastResender?.id === id ? lastResender.from : resent) - departed : resent - departed + 2 * characters
+
+/** Records a retransmission of the call with this id. */
+export const withResent = (receiver: Receiver, id: number, characters: number): Receiver => ({
+  ...receiver,
+  resent: receiver.resent + characters,
+  lastResender: receiver.lastResender?.id === id ? receiver.lastResender : { id, from: receiver.resent }
+})
+
+/** A request that has been answered. */
+export interface Answered {
+  readonly id: number
+  /** The receiver's `resent` when the call began, or 0 if the call has ended. */
+  readonly resentBefore: number
+  /** Whether the reply came within the first step of its call. */
+  readonly isPrompt: boolean
+}
+
+/** Records a reply. */
+export const withReply = (receiver: Receiver, { id, isPrompt, resentBefore }: Answered): Receiver => ({
+  ...receiver,
+  newestAnswered: Math.max(receiver.newestAnswered, id),
+  departed: Math.max(receiver.departed, resentBefore),
+  isPrompt,
+  maxSteps: isPrompt ? unknownReceiver.maxSteps : receiver.maxSteps
+})

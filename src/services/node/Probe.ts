@@ -1,10 +1,8 @@
-/** The probe of a call that holds back: a short, later call to the same receiver, whose reply shows a loss. */
-import { Duration, Effect, Schedule, Schema } from "effect"
-import { MessageId } from "../../protocol/Message.ts"
-import type { NodeId } from "../../protocol/NodeId.ts"
+/** The probe of a call that holds back: a short, later request to the same receiver, whose reply shows a loss. */
+import { Duration, Schema } from "effect"
+import { type Body, MessageId } from "../../protocol/Message.ts"
 import * as Rpc from "../../protocol/Rpc.ts"
 import { isStore, KeyValue } from "../../protocol/Services.ts"
-import type { CallOptions, Node } from "../Node.ts"
 
 /**
  * Every node answers this at once, and says whether it still handles the `call`: a slow handler must not look like a
@@ -15,31 +13,20 @@ export const Probe = Rpc.make("glomers_probe", {
   reply: { isHandling: Schema.optionalKey(Schema.Boolean) }
 })
 
-/**
- * Returns the probe of a call, which succeeds with whether the call was lost. Only the calls to a node or a store have
- * one, and a probe has none of its own.
- */
-export const probeOf = (
-  node: Node["Service"],
-  dest: NodeId,
-  call: MessageId,
-  { schedule }: CallOptions
-): Effect.Effect<boolean> | undefined => {
-  if (schedule === options.schedule) {
-    return undefined
-  }
-  if (isStore(dest)) {
-    return Effect.as(Effect.ignore(node.call(KeyValue.read, dest, { key: "glomers/probe" }, options)), true)
-  }
-  return node.nodeIds.includes(dest)
-    ? Effect.match(node.call(Probe, dest, { call }, options), {
-        onSuccess: ({ isHandling = false }) => !isHandling,
-        onFailure: () => true
-      })
-    : undefined
-}
+/** The body of a probe for a call to a node or a store. A store knows no probes, so it gets a read. */
+export const probeFor = (call: MessageId, dest: string, msg_id: MessageId): Body =>
+  isStore(dest) ? { key: "glomers/probe", type: KeyValue.read.type, msg_id } : { call, type: Probe.type, msg_id }
 
-/** A probe is resent once, early, because lost probes would halve the speed of recovery. It ends with its step. */
-const options: CallOptions = {
-  schedule: Schedule.concat(Schedule.duration("100 millis"), Schedule.duration(Duration.infinity))
-}
+/** Whether the reply to a probe shows that the call's request or its reply was lost. */
+export const showsLoss = (reply: Body): boolean => !(isReply(reply) && reply.isHandling === true)
+
+const isReply = Schema.is(Probe.reply)
+
+/** A probe is resent once, after this delay, because lost probes would halve the speed of recovery. */
+export const resendProbeAfter: Duration.Duration = Duration.millis(100)
+
+/** The characters of two probes and a reply. A request that costs no more than that gets only one probe in a step. */
+export const twoProbes = 256
+
+/** The number of a call's newest probes whose replies count. A round trip may last this many steps. */
+export const maxOpenProbes = 64

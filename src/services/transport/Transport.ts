@@ -1,5 +1,6 @@
 /** Carries the messages of a node: over stdin and stdout, a simulated network, or in a test. */
 import { Context, Effect, Layer, type Stdio } from "effect"
+import { HasFakePeers } from "../TestHooks.ts"
 import type { Connection } from "./Connection.ts"
 import * as StdioTransport from "./StdioTransport.ts"
 import { make as makeTest, type TestPeers, TestTransport } from "./TestTransport.ts"
@@ -34,7 +35,7 @@ export class Transport extends Context.Service<Transport, Connection>()("glomers
   static readonly layerTest = (peers: TestPeers = {}): Layer.Layer<Transport | TestTransport> =>
     Layer.effectContext(
       Effect.map(makeTest(peers), ({ connection, test }) =>
-        Context.make(Transport, connection).pipe(Context.add(TestTransport, test))
+        Context.make(Transport, connection).pipe(Context.add(TestTransport, test), Context.add(HasFakePeers, true))
       )
     )
 }

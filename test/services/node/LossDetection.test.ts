@@ -3,11 +3,10 @@ import { Array, Clock, Context, Duration, Effect, Fiber, Layer, Schedule, Schema
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Rpc from "../../../src/protocol/Rpc.ts"
 import { type CallOptions, Node } from "../../../src/services/Node.ts"
-import { decide, holdsBack, unknownReceiver, withReply } from "../../../src/services/node/LossDetection.ts"
+import { decide, unknownReceiver, withReply, withResent } from "../../../src/services/node/LossDetection.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import * as Deprecated from "../../../src/deprecated/InheritedRetries.ts"
-import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
-import { atRate } from "../../support/services/load.ts"
+import { atOnce, atRate } from "../../support/services/load.ts"
 import { pass, settle, withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
@@ -86,29 +85,80 @@ describe("many short calls to a receiver that was cut off", () => {
   )
 })
 
-describe("the rule for lost messages", () => {
-  const seen = { ...unknownReceiver, newestAnswered: 6, probes: 1 }
-  const call = { firstLaterId: 8, steps: 0, probes: 1 }
+describe("a call to a fake peer that ignores probes", () => {
+  const Put = Rpc.make("put", { request: { text: Schema.String } })
 
-  it.each([
-    { since: "silence", receiver: seen, decision: "Probe" },
-    { since: "a reply to an earlier call", receiver: withReply(seen, 7, 1), decision: "Probe" },
-    { since: "a reply to a later call", receiver: withReply(seen, 8, 0), decision: "Send" },
-    { since: "the probe of another call", receiver: { ...seen, probes: 2 }, decision: "Wait" }
-  ])("decides $decision after $since", ({ decision, receiver }) => {
-    assert.strictEqual(decide(call, receiver)[0], decision)
+  /** The peer is silent for 3 s. It then answers every request, except the first one that has a text. */
+  const start = Effect.gen(function* () {
+    let texts = 0
+    const n0 = ({ body }: { body: Record<string, unknown> }) =>
+      Effect.map(Clock.currentTimeMillis, (now) =>
+        body["type"] !== "put" || now < 3_000 || (body["text"] !== "" && ++texts === 1) ? undefined : { type: "put_ok" }
+      )
+    const { context } = yield* TestNode.services({ nodeIds: ["n0", "n1"], peers: { n0 } })
+    const put = (text: string, options?: CallOptions) =>
+      Context.get(context, Node).call(Put, NodeId.make("n0"), { text }, options)
+    return { put, texts: () => texts }
   })
 
+  it.effect("resends a long request under an inherited schedule", () =>
+    Effect.gen(function* () {
+      const { put, texts } = yield* start
+      yield* pass("3 seconds")
+      yield* withTime(Deprecated.idempotent(put("x".repeat(20_000))))
+      assert.strictEqual(texts(), 2)
+    })
+  )
+
+  it.effect("resends a short request after many calls have waited out an outage", () =>
+    Effect.gen(function* () {
+      const { put, texts } = yield* start
+      yield* atOnce(Array.replicate(Effect.orDie(put("", { schedule: Policy.resendUntilAnswered })), 30))
+      yield* withTime(put("hello", { schedule: Policy.resendUntilTimeout }))
+      assert.strictEqual(texts(), 2)
+    })
+  )
+})
+
+const answered = (id: number, resentBefore = 0, isPrompt = true) => ({ id, resentBefore, isPrompt })
+
+describe("the rule for lost messages", () => {
+  const seen = { ...unknownReceiver, newestAnswered: 6, probes: 1 }
+  const call = { id: 5, firstLaterId: 8, steps: 1, probes: 1 }
+  const short = { characters: 100, isLong: false, budget: 4_096, reportsHandlers: true }
+
   it.each([
-    { lateSteps: [], bound: 16_384 },
-    { lateSteps: [1, 2], bound: 4_096 },
-    { lateSteps: [1, undefined], bound: 8_192 },
-    { lateSteps: [9, 0], bound: 16_384 }
-  ])("holds back past $bound characters after replies that were late by $lateSteps", ({ bound, lateSteps }) => {
-    const receiver = lateSteps.reduce((before, steps) => withReply(before, 1, steps), unknownReceiver)
-    // The quotation marks count too.
-    assert.isFalse(holdsBack(defaultLimits, "x".repeat(bound - 2), receiver))
-    assert.isTrue(holdsBack(defaultLimits, "x".repeat(bound - 1), receiver))
+    { since: "silence", receiver: seen, store: "Probe", node: "Probe" },
+    { since: "a reply to an earlier call", receiver: withReply(seen, answered(7)), store: "Probe", node: "Probe" },
+    { since: "a reply to a later call", receiver: withReply(seen, answered(8)), store: "Send", node: "Probe" },
+    { since: "the probe of another call", receiver: { ...seen, probes: 2 }, store: "Wait", node: "Wait" }
+  ])("decides $store for a long call to a store, and $node at a node, after $since", ({ node, receiver, store }) => {
+    assert.strictEqual(decide(call, { ...short, isLong: true, reportsHandlers: false }, receiver)[0], store)
+    assert.strictEqual(decide(call, { ...short, isLong: true }, receiver)[0], node)
+  })
+
+  const late = withReply(seen, answered(6, 0, false))
+
+  it.each([
+    { characters: 2_048, own: 0, decision: "Send" },
+    { characters: 2_049, own: 0, decision: "Probe" },
+    { characters: 1_000, own: 2_000, decision: "Send" },
+    { characters: 1_000, own: 3_000, decision: "Probe" }
+  ])("decides $decision after a late reply, for $characters characters and $own of its own in flight", (each) => {
+    const cost = { ...short, characters: each.characters }
+    assert.strictEqual(decide(call, cost, withResent(late, call.id, each.own))[0], each.decision)
+  })
+
+  const full = withResent(seen, 4, 4_097)
+
+  it.each([
+    { inFlight: "the whole budget", receiver: withResent(seen, 4, 4_096), decision: "Send" },
+    { inFlight: "more than the budget", receiver: full, decision: "Probe" },
+    { inFlight: "only its own requests", receiver: withResent(withResent(seen, 5, 9_000), 5, 9_000), decision: "Send" },
+    { inFlight: "a request whose own call was answered", receiver: withReply(full, answered(4)), decision: "Probe" },
+    { inFlight: "nothing since a later reply", receiver: withReply(full, answered(7, 4_097)), decision: "Send" }
+  ])("decides $decision for a short call with $inFlight in flight", ({ decision, receiver }) => {
+    assert.strictEqual(decide(call, short, receiver)[0], decision)
   })
 })
 
@@ -117,14 +167,14 @@ describe("a call with a schedule", () => {
   const schedule = Schedule.spaced("500 millis")
 
   /** A cluster in which a client's request to n0 makes it call n1. The handler is slow for requests of even length. */
-  const start = Effect.fnUntraced(function* (handlerMillis: number, speed?: number) {
+  const start = Effect.fnUntraced(function* (handlerMillis: number, speed?: number, latency = 0) {
     const layer = Layer.merge(
       Node.serve(Long, ({ text }) => Effect.as(Effect.sleep(text.length % 2 === 0 ? handlerMillis : 0), {})),
       Node.serve(Ping, ({ number }) =>
         Node.use((node) => node.call(Long, NodeId.make("n1"), { text: "x".repeat(number) }, { schedule }))
       )
     )
-    const cluster = yield* TestCluster.start(layer, { ...(speed && { speed }) })
+    const cluster = yield* TestCluster.start(layer, { latency, ...(speed && { speed }) })
     return { cluster, transmissions: () => cluster.sent.filter(({ body }) => body.type === "long").length }
   })
 
@@ -168,6 +218,23 @@ describe("a call with a schedule", () => {
       const { cluster, transmissions } = yield* start(3_000)
       yield* cluster.call("n0", Ping, { number: 30_000 })
       assert.strictEqual(transmissions(), 1)
+    })
+  )
+
+  it.effect.each([2, 10])("sends each of %i long requests once while their handlers take three seconds", (calls) =>
+    Effect.gen(function* () {
+      const { cluster, transmissions } = yield* start(3_000)
+      yield* atOnce(Array.replicate(cluster.node("n0").ask({ type: "ping", number: 30_000 }), calls))
+      assert.strictEqual(transmissions(), calls)
+    })
+  )
+
+  it.effect("resends a lost long request after one probe, although a round trip lasts five steps", () =>
+    Effect.gen(function* () {
+      const { cluster, transmissions } = yield* start(0, undefined, 1_200)
+      yield* cluster.lose(({ body }) => body.type === "long" && transmissions() === 1)
+      const [took] = yield* Effect.timed(cluster.call("n0", Ping, { number: 30_000 }))
+      assert.closeTo(Duration.toMillis(took), 500 + 2 * 2_400, 20)
     })
   )
 

@@ -19,6 +19,7 @@ import type { RpcError } from "../../../src/protocol/RpcError.ts"
 import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import * as Lifecycle from "../../../src/services/node/Lifecycle.ts"
 import { Durability, type DurabilityLevel, StorageOfNode } from "../../../src/services/storage/Storage.ts"
+import { HasFakePeers } from "../../../src/services/TestHooks.ts"
 import type { TestBody, TestPeer } from "../../../src/services/transport/Transport.ts"
 import { pass, withTime } from "./settle.ts"
 import * as TestDisk from "./TestDisk.ts"
@@ -140,6 +141,7 @@ export const start = Effect.fnUntraced(function* (
       peers: Object.fromEntries([...nodeIds, ...Object.keys(services)].map((name) => [name, send])),
       settings: Layer.mergeAll(
         Logger.layer([]),
+        Layer.succeed(HasFakePeers, false),
         Layer.succeed(Lifecycle.ShutdownGrace, Duration.zero),
         Layer.succeed(Durability, durability),
         Layer.succeed(StorageOfNode, () => storage),
