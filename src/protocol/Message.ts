@@ -3,7 +3,7 @@
  *
  * From Maelstrom's `doc/protocol.md`.
  */
-import { Schema } from "effect"
+import { Schema, SchemaAST } from "effect"
 import { NodeId } from "./NodeId.ts"
 import type { Payload } from "./Payload.ts"
 import * as Rpc from "./Rpc.ts"
@@ -31,6 +31,43 @@ export const Body = Schema.declare<Body>((u): u is Body => isReserved(u), {
 })
 
 const isReserved = Schema.is(Reserved)
+
+/**
+ * Makes a body of an encoded payload and the reserved keys that its sender sets. A key that is set to `undefined` must
+ * stay absent. Throws if a field of the payload's schema has another value under such a key, since it would be lost.
+ */
+export const bodyOf = (schema: Schema.Top, payload: Payload, reserved: ReservedKeys): Body => {
+  const body: Record<string, unknown> = { ...payload }
+  for (const key in reserved) {
+    const value = reserved[key as keyof ReservedKeys]
+    if (payload[key] !== undefined && payload[key] !== value && hasField(schema, key)) {
+      throw lostField(reserved.type, key, payload[key])
+    }
+    if (value !== undefined) {
+      body[key] = value
+    }
+  }
+  return body as Body
+}
+
+/** A struct without fields keeps all keys of a body. So a payload that is passed on may have the reserved ones too. */
+const hasField = (schema: Schema.Top, key: string): boolean => {
+  const encoded = SchemaAST.toEncoded(schema.ast)
+  return SchemaAST.isObjects(encoded) && encoded.propertySignatures.some(({ name }) => name === key)
+}
+
+interface ReservedKeys {
+  readonly type: string
+  readonly msg_id?: MessageId | undefined
+  readonly in_reply_to?: MessageId | undefined
+}
+
+/** The defect of a message whose field has the name of a key that the protocol uses. */
+export const lostField = (type: string, key: string, value: unknown): TypeError =>
+  new TypeError(
+    `the field "${key}" of ${type} would lose its value ${JSON.stringify(value)}, because the protocol uses that name. ` +
+      "Rename the field."
+  )
 
 /** A message from `src` to `dest`. Maelstrom adds an `id` of its own to messages; nodes neither set nor need it. */
 export const Message = Schema.Struct({

@@ -4,7 +4,7 @@
  * After `maelstrom.client`.
  */
 import { Duration, Effect, Result, Schema } from "effect"
-import { type Body, MessageId } from "../../../src/protocol/Message.ts"
+import { bodyOf, type Body, MessageId } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { encoder } from "../../../src/protocol/Payload.ts"
 import type { AnyRpc, Reply, Request } from "../../../src/protocol/Rpc.ts"
@@ -109,11 +109,15 @@ export const make = (network: Network, timeline: Timeline) => {
       call: <R extends AnyRpc>(rpc: R, request: R["request"]["Type"]) =>
         Effect.callback<Reply<R>, CallError>((resume) => {
           const msg_id = MessageId.make(++lastId)
+          const body = bodyOf(rpc.request, encoder(rpc.request)(request), {
+            type: rpc.type,
+            msg_id,
+            in_reply_to: undefined
+          })
           const pendingCall = { rpc, resume, beganNanos: timeline.nowNanos() }
           pending.set(msg_id, pendingCall)
           waiting.add(pendingCall)
-          const payload = encoder(rpc.request)(request)
-          const invalid = network.send({ src: id, dest: node, body: { ...payload, type: rpc.type, msg_id } })
+          const invalid = network.send({ src: id, dest: node, body })
           if (invalid !== undefined) {
             return end(msg_id, () => Effect.die(invalid))
           }
