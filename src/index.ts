@@ -38,8 +38,10 @@ export * as GroupCommit from "./namespaces/GroupCommit.ts"
 export { firstBatch } from "./services/shared/firstBatch.ts"
 export { checkReplyLength } from "./protocol/checkReplyLength.ts"
 export * as Incarnation from "./namespaces/Incarnation.ts"
+export { idGenerator } from "./services/shared/Incarnation.ts"
 
 // The node's disk
+export * as Folded from "./namespaces/Folded.ts"
 export { Durability, Storage, StorageOfNode } from "./services/storage/Storage.ts"
 export type { Opened, StorageLog } from "./services/storage/LogFile.ts"
 export { StorageError } from "./services/storage/StorageError.ts"

@@ -1,6 +1,6 @@
 /**
  * The parts of the library that some solutions need, but that the package does not export. They may change in any
- * release. Echo, each `simple.ts` and the default of challenge 4 need nothing from here.
+ * release. Each `simple.ts` and the defaults of challenges 1 to 4 and 6a need nothing from here.
  */
 
 // JSON, its length, and the limits of the protocol
@@ -10,13 +10,13 @@ export { maxAppends, maxContentLength, maxReadElements } from "./protocol/Limits
 
 // Further schemas of the workloads
 export { ClientKeyValue } from "./protocol/Services.ts"
-export { CompletedListOperation, ListOperation, Offset, Offsets } from "./protocol/WorkloadCalls.ts"
+export { CompletedListOperation, ListOperation } from "./protocol/WorkloadCalls.ts"
 
 // The parts from which `Policy` builds its schedules of retries
 export { after, backOff, unlessInvalid, upToWaitTimeout } from "./services/Policy.ts"
 
 // Restarts, of a node and of its stores
-export { idGenerator, startedAt } from "./services/shared/Incarnation.ts"
+export { startedAt } from "./services/shared/Incarnation.ts"
 export { Reconnections } from "./services/kv/Store.ts"
 
 // The limits of messages and queues
@@ -26,7 +26,6 @@ export * as Quota from "./services/shared/Quota.ts"
 
 // State on the node's disk
 export type { DurabilityLevel } from "./services/storage/Durability.ts"
-export * as Folded from "./services/storage/Folded.ts"
 
 // Invariants and hashes
 export { invariant } from "./services/shared/invariant.ts"

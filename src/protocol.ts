@@ -22,6 +22,8 @@ export {
   Kafka,
   ListAppend,
   MicroOperation,
+  Offset,
+  Offsets,
   Txn,
   UniqueIds
 } from "./protocol/WorkloadCalls.ts"

@@ -9,9 +9,8 @@
  * draws the same 14 random bits both times.
  */
 import { Effect, type Layer } from "effect"
-import type { Node, RpcServer } from "../../index.ts"
+import { idGenerator, type Node, type RpcServer } from "../../index.ts"
 import { UniqueIds } from "../../protocol.ts"
-import { idGenerator } from "../../internal.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer | Node> = UniqueIds.toLayer(
   Effect.gen(function* () {

@@ -3,9 +3,8 @@
  * before it. The values survive a crash only with `Durability` `synced`, and never reach another node.
  */
 import { Effect, type Layer } from "effect"
-import type { Node, RpcServer, Storage, StorageError } from "../../index.ts"
+import { Folded, type Node, type RpcServer, type Storage, type StorageError } from "../../index.ts"
 import { Broadcast } from "../../protocol.ts"
-import { Folded } from "../../internal.ts"
 import * as GrowOnlySet from "../shared/GrowOnlySet.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage> = Broadcast.toLayer(

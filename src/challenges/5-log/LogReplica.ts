@@ -11,7 +11,8 @@
  * After Schneider, "Implementing Fault-Tolerant Services Using the State Machine Approach" (1990).
  */
 import { Array, Chunk, Data, Option } from "effect"
-import { invariant, type Offsets } from "../../internal.ts"
+import type { Offsets } from "../../protocol.ts"
+import { invariant } from "../../internal.ts"
 import * as Segment from "./Segment.ts"
 
 export interface LogReplica {

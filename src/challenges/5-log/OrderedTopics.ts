@@ -1,8 +1,8 @@
 /** Tells `LamportFold` how the strategy `leaderless` stores its data: records at their positions, and commits. */
 import { Schema } from "effect"
 import { Incarnation, type NodeId } from "../../index.ts"
-import { Json } from "../../protocol.ts"
-import { isList, Offset, Offsets } from "../../internal.ts"
+import { Json, Offset, Offsets } from "../../protocol.ts"
+import { isList } from "../../internal.ts"
 import type * as LamportFold from "../shared/LamportFold.ts"
 import * as LamportOrder from "../shared/LamportOrder.ts"
 import * as Topics from "../shared/Topics.ts"

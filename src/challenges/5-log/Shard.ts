@@ -7,8 +7,8 @@
  */
 import { Effect, Ref, Schema, type Scope } from "effect"
 import { type LinKv, Node, type NodeId, Policy, Rpc, type RpcError, type Timers } from "../../index.ts"
-import { Kafka } from "../../protocol.ts"
-import { NodeLimits, Offset, Offsets } from "../../internal.ts"
+import { Kafka, Offset, Offsets } from "../../protocol.ts"
+import { NodeLimits } from "../../internal.ts"
 import type * as Poll from "../shared/Poll.ts"
 import * as Topics from "../shared/Topics.ts"
 import * as FallBack from "./FallBack.ts"

@@ -4,8 +4,8 @@
  */
 import { Chunk, Schema } from "effect"
 import type { NodeId } from "../../index.ts"
-import { Json } from "../../protocol.ts"
-import { canonicalText, isList, maxAppends, Offset, parseJson } from "../../internal.ts"
+import { Json, Offset } from "../../protocol.ts"
+import { canonicalText, isList, maxAppends, parseJson } from "../../internal.ts"
 import type * as LamportFold from "../shared/LamportFold.ts"
 import * as LamportOrder from "../shared/LamportOrder.ts"
 import * as Topics from "../shared/Topics.ts"

@@ -10,9 +10,9 @@
  * `Durability` `synced`. If the network duplicates a message, a forwarded transaction can run twice.
  */
 import { Effect, type Layer, Option, Result, Schema } from "effect"
-import { Node, type RpcServer, type Storage, type StorageError } from "../../index.ts"
+import { Folded, Node, type RpcServer, type Storage, type StorageError } from "../../index.ts"
 import { ListAppend } from "../../protocol.ts"
-import { Folded, ListOperation } from "../../internal.ts"
+import { ListOperation } from "../../internal.ts"
 import * as AbortRate from "../shared/AbortRate.ts"
 import * as Lists from "./Lists.ts"
 

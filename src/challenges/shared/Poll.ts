@@ -1,6 +1,7 @@
 /** The limits of the reply to a poll. A consumer gets the remaining records with its next poll. */
 import { Array } from "effect"
-import { fnv1a, MessageBudget, murmurMix, type NodeLimits, type Offsets } from "../../internal.ts"
+import type { Offsets } from "../../protocol.ts"
+import { fnv1a, MessageBudget, murmurMix, type NodeLimits } from "../../internal.ts"
 import type { Entry } from "./OffsetTree.ts"
 
 /** Records of several logs, each in order of their offsets. */

@@ -98,6 +98,17 @@ import { layer } from "./4-counter/perNode.ts"
 NodeRuntime.runMain(layer("grow-only"))
 `
 
+const withTypeErrors = `import { Context, Data, Effect } from "effect"
+import { NodeRuntime, Rpc, Rpcs } from "glomers"
+
+const Lock = Rpcs.make(Rpc.make("acquire"))
+class Held extends Data.TaggedError("Held")<{ owner: string }> {}
+class Audit extends Context.Service<Audit, { count: number }>()("Audit") {}
+
+Lock.toLayer(Effect.succeed({ acquire: () => Effect.fail(new Held({ owner: "c1" })) }))
+NodeRuntime.runMain(Lock.toLayer(Audit.use(() => Effect.succeed({ acquire: () => Effect.succeed({}) }))))
+`
+
 /** Without a `PATH`, there is no browser to start. */
 const withoutBrowser = { PATH: "" }
 
@@ -193,7 +204,11 @@ it("is loaded", () => {})`
       const project = yield* subproject("solutions")
       const copied = yield* copySolutions(project, [
         "1-echo/echo.ts",
+        "2-unique-ids/counter.ts",
+        "3-broadcast/singleNode.ts",
+        "3-broadcast/replicated.ts",
         "4-counter/perNode.ts",
+        "6-transactions/local.ts",
         ...globSync("*/simple.ts", { cwd: "src/challenges" })
       ])
       assert.includeMembers([...copied], ["3-broadcast/simple.ts", "4-counter/OwnTotal.ts", "shared/AbortRate.ts"])
@@ -201,6 +216,20 @@ it("is loaded", () => {})`
       yield* run(project, "../node_modules/.bin/tsc")
       const test = ["test", "4", "--bin", "./main.ts", "--simulated"]
       assert.match(yield* run(project, "../node_modules/.bin/glomers", ...test), /^4 .* valid /m)
+    })
+  )
+
+  it.effect("reports the two misleading type errors in the words that the manual quotes", () =>
+    Effect.gen(function* () {
+      const project = yield* subproject("type-errors")
+      yield* writeProgram(`${project}/main.ts`, withTypeErrors)
+      const report = yield* run(project, "sh", "-c", "! ../node_modules/.bin/tsc")
+      const manual = yield* (yield* FileSystem.FileSystem).readFileString("docs/protocol.md")
+      const quoted = Markdown.rows(manual, "The report ends with").flatMap((row) =>
+        Array.from(row["The report ends with"]!.matchAll(/`([^`]+)`/g), ([, text]) => text!)
+      )
+      assert.lengthOf(quoted, 3)
+      quoted.forEach((text) => assert.include(report, text))
     })
   )
 

@@ -14,9 +14,9 @@
  * second or many messages are lost.
  */
 import { Effect, type Layer, Option, Schedule, Schema } from "effect"
-import { GroupCommit, Node, NodeId, Policy, type RpcServer, SeqKv } from "../../../index.ts"
+import { GroupCommit, idGenerator, Node, NodeId, Policy, type RpcServer, SeqKv } from "../../../index.ts"
 import { Counter } from "../../../protocol.ts"
-import { backOff, idGenerator, unlessInvalid } from "../../../internal.ts"
+import { backOff, unlessInvalid } from "../../../internal.ts"
 import * as Delta from "../Delta.ts"
 
 export const layer = (kind: Delta.Kind): Layer.Layer<never, never, RpcServer | Node | SeqKv> =>

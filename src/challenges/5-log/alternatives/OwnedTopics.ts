@@ -3,9 +3,9 @@
  * and commits. The items of a restarted node are applied after the items of its earlier incarnations.
  */
 import { HashMap, HashSet, Option, Schema, SchemaTransformation } from "effect"
-import { Json } from "../../../protocol.ts"
+import { Json, Offset, Offsets } from "../../../protocol.ts"
 import { CausalOrder, Replicated, type Replication } from "../../../replication.ts"
-import { isList, Offset, Offsets } from "../../../internal.ts"
+import { isList } from "../../../internal.ts"
 import * as Topics from "../../shared/Topics.ts"
 
 /** The applied records and commits, and the items that still wait for items of an earlier incarnation. */

@@ -18,6 +18,7 @@
 import { Duration, Effect, Layer, Option, Result, Schedule, Schema } from "effect"
 import {
   Durability,
+  idGenerator,
   Node,
   Policy,
   Rpc,
@@ -27,9 +28,9 @@ import {
   type StorageError,
   type Timers
 } from "../../../index.ts"
-import { Json, Kafka } from "../../../protocol.ts"
+import { Json, Kafka, Offset } from "../../../protocol.ts"
 import { Flush, Replicated, Topology } from "../../../replication.ts"
-import { idGenerator, NodeLimits, Offset } from "../../../internal.ts"
+import { NodeLimits } from "../../../internal.ts"
 import { Ownership, rendezvous } from "../Ownership.ts"
 import * as Startup from "../../shared/Startup.ts"
 import * as Topics from "../../shared/Topics.ts"

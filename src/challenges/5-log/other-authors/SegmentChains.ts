@@ -10,9 +10,9 @@
  * every record has an id, and a node looks for it before it appends the record again.
  */
 import { Context, Effect, HashMap, Layer, Option, Ref, Schedule, Schema } from "effect"
-import { LinKv, type Node, RpcError } from "../../../index.ts"
+import { idGenerator, LinKv, type Node, RpcError } from "../../../index.ts"
 import { Json } from "../../../protocol.ts"
-import { idGenerator, isLongerThan, NodeLimits, Reconnections } from "../../../internal.ts"
+import { isLongerThan, NodeLimits, Reconnections } from "../../../internal.ts"
 import type { Entry } from "../../shared/OffsetTree.ts"
 
 export class SegmentChains extends Context.Service<

@@ -6,7 +6,7 @@
  */
 import { Array, Context, Effect, Layer, Option, Schema } from "effect"
 import { GroupCommit, LinKv, Node, NodeId, Policy, type RpcError } from "../../../index.ts"
-import { Offsets } from "../../../internal.ts"
+import { Offsets } from "../../../protocol.ts"
 import * as Topics from "../../shared/Topics.ts"
 
 export class StoredCommits extends Context.Service<

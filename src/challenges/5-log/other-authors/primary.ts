@@ -13,8 +13,8 @@
  */
 import { Array, Effect, HashMap, type Layer, Option, Ref, Schema } from "effect"
 import { type Kv, LinKv, Node, RpcError, type RpcServer, type SeqKv } from "../../../index.ts"
-import { Json, Kafka } from "../../../protocol.ts"
-import { NodeLimits, Offset, type Offsets } from "../../../internal.ts"
+import { Json, Kafka, Offset, type Offsets } from "../../../protocol.ts"
+import { NodeLimits } from "../../../internal.ts"
 import type { Entry } from "../../shared/OffsetTree.ts"
 import * as Poll from "../../shared/Poll.ts"
 

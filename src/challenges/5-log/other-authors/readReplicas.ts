@@ -15,8 +15,8 @@
  */
 import { Effect, Layer, Option, Ref, Schedule, Schema } from "effect"
 import { Node, type NodeId, Policy, Rpc, type RpcServer, Timers } from "../../../index.ts"
-import { Kafka } from "../../../protocol.ts"
-import { MessageBudget, NodeLimits, Offset } from "../../../internal.ts"
+import { Kafka, Offset } from "../../../protocol.ts"
+import { MessageBudget, NodeLimits } from "../../../internal.ts"
 import * as OffsetTree from "../../shared/OffsetTree.ts"
 import * as Topics from "../../shared/Topics.ts"
 

@@ -1,7 +1,7 @@
 /** Registers as a `PagedLog` of their writes in `lin-kv`, and this node's replica of them. */
 import { Context, Effect, HashMap, Layer, Option, Ref, Schema } from "effect"
-import { LinKv, type Node, Policy, type RpcError } from "../../../index.ts"
-import { canonicalText, idGenerator, NodeLimits, Reconnections } from "../../../internal.ts"
+import { idGenerator, LinKv, type Node, Policy, type RpcError } from "../../../index.ts"
+import { canonicalText, NodeLimits, Reconnections } from "../../../internal.ts"
 import * as Registers from "../Registers.ts"
 import type * as Optimistic from "../../shared/Optimistic.ts"
 import * as PagedLog from "./PagedLog.ts"

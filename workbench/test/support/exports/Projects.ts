@@ -34,7 +34,7 @@ export const copySolutions = Effect.fnUntraced(function* (folder: string, first:
   for (const name of names) {
     const code = (yield* fileSystem.readFileString(join("src/challenges", name)))
       .replaceAll('from "../../index.ts"', 'from "glomers"')
-      .replaceAll('from "../../protocol.ts"', 'from "glomers/protocol"')
+      .replaceAll(/from "\.\.\/\.\.\/(protocol|replication)\.ts"/g, 'from "glomers/$1"')
     for (const [, path] of code.matchAll(/from "(\.[^"]+)"/g)) {
       const helper = join(dirname(name), path!)
       assert.notMatch(helper, /^\.\./, `${name} needs more than the package`)
