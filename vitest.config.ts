@@ -50,7 +50,7 @@ const byPrecedence = [
  */
 const fibers = {
   name: "fibers",
-  include: [inFolders("test/{services,deprecated}")],
+  include: [inFolders("test/services")],
   exclude: [inFolders("test/services/storage"), withSuffix("fifo"), withSuffix("slow")],
   setupFiles: ["workbench/exports/fibers.ts"],
   repeats: Number(process.env["SEEDS"] ?? 3),

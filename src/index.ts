@@ -23,9 +23,9 @@ export type RpcError = AnyRpcError
 
 // The node, its timers, and the schedules of its calls
 export { type CallOptions, Node } from "./services/Node.ts"
-export * as Policy from "./namespaces/Policy.ts"
+export * as Policy from "./services/namespaces/Policy.ts"
 export { sleep, Timers } from "./services/Timers.ts"
-export * as Time from "./namespaces/Time.ts"
+export * as Time from "./services/namespaces/Time.ts"
 
 // The stores
 export type { Collection, Options as CollectionOptions } from "./services/kv/Collection.ts"
@@ -34,21 +34,21 @@ export { LinTso } from "./services/kv/LinTso.ts"
 export type { Store } from "./services/kv/Store.ts"
 
 // Batches, long replies and restarts
-export * as GroupCommit from "./namespaces/GroupCommit.ts"
+export * as GroupCommit from "./services/namespaces/GroupCommit.ts"
 export { firstBatch } from "./services/shared/firstBatch.ts"
 export { checkReplyLength } from "./protocol/checkReplyLength.ts"
-export * as Incarnation from "./namespaces/Incarnation.ts"
+export * as Incarnation from "./services/namespaces/Incarnation.ts"
 export { idGenerator } from "./services/shared/Incarnation.ts"
 
 // The node's disk
-export * as Folded from "./namespaces/Folded.ts"
+export * as Folded from "./services/namespaces/Folded.ts"
 export { Durability, Storage, StorageOfNode } from "./services/storage/Storage.ts"
 export type { Opened, StorageLog } from "./services/storage/LogFile.ts"
 export { StorageError } from "./services/storage/StorageError.ts"
 
 // Programs that run a node, in a process or in a test
 export * as NodeProgram from "./services/node/NodeProgram.ts"
-export * as NodeRuntime from "./namespaces/NodeRuntime.ts"
+export * as NodeRuntime from "./services/namespaces/NodeRuntime.ts"
 export * as TestNode from "./services/node/TestNode.ts"
 export {
   type TestBody,

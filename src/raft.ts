@@ -5,5 +5,5 @@
  *
  * @module glomers/raft
  */
-export * as Raft from "./namespaces/Raft.ts"
+export * as Raft from "./services/namespaces/Raft.ts"
 export * as Timing from "./services/raft/Timing.ts"

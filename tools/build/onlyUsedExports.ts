@@ -8,6 +8,6 @@ export const onlyUsedExports: Plugin = {
   name: "only-used-exports",
   // No bundle uses `NodeRuntime`. But its `import()` would bring Node's modules into a page, and would make every
   // module of a node load lazily.
-  load: (id) => (id === join(src, "namespaces/NodeRuntime.ts") ? "export {}" : undefined),
+  load: (id) => (id === join(src, "services/namespaces/NodeRuntime.ts") ? "export {}" : undefined),
   transform: (_, id) => (id.startsWith(src) ? { moduleSideEffects: false } : undefined)
 }

@@ -4,7 +4,7 @@ import { canonicalText } from "../../protocol/Json.ts"
 import { isLongerThan } from "../../protocol/JsonText.ts"
 import { Crash, KeyAlreadyExists, type RpcError } from "../../protocol/RpcError.ts"
 import { explain } from "../../protocol/Text.ts"
-import * as Deprecated from "../../deprecated/InheritedRetries.ts"
+import * as InheritedRetries from "../InheritedRetries.ts"
 import type { CallOptions } from "../Node.ts"
 import * as Policy from "../Policy.ts"
 import type { Store } from "./Store.ts"
@@ -144,7 +144,7 @@ export const make = <K, V>(
         onSuccess: (again) => canonicalText(encodeValue(again)) === canonicalText(to),
         onFailure: () => false
       })
-    return yield* Deprecated.shieldUpdate(store.cas(encodeKey(key), change), isRepeatable).pipe(
+    return yield* InheritedRetries.shieldUpdate(store.cas(encodeKey(key), change), isRepeatable).pipe(
       Effect.as(Result.succeed(next)),
       Effect.catch((error) => (error.definite ? Effect.fail(error) : Effect.succeed(Result.fail(error))))
     )

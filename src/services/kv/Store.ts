@@ -12,7 +12,7 @@ import {
   Timeout
 } from "../../protocol/RpcError.ts"
 import { KeyValue } from "../../protocol/Services.ts"
-import * as Deprecated from "../../deprecated/InheritedRetries.ts"
+import * as InheritedRetries from "../InheritedRetries.ts"
 import type { CallOptions, Node } from "../Node.ts"
 import * as Policy from "../Policy.ts"
 import * as Time from "../Time.ts"
@@ -86,7 +86,7 @@ const ifFitsMessage = (
 /** Makes a store follow the schedules of its operations, even if it ignores their options. */
 export const followingSchedules = (name: string, store: Store): Store => {
   const follow = <A>(operation: Effect.Effect<A, RpcError>, options: CallOptions = {}): Effect.Effect<A, RpcError> => {
-    const running = Effect.provideService(operation, Deprecated.OptionsOfStore, options)
+    const running = Effect.provideService(operation, InheritedRetries.OptionsOfStore, options)
     return options.schedule === undefined
       ? running
       : Effect.raceFirst(
@@ -97,7 +97,8 @@ export const followingSchedules = (name: string, store: Store): Store => {
         )
   }
   return {
-    read: (key: Schema.Json, options?: CallOptions) => follow(Deprecated.idempotent(store.read(key, options)), options),
+    read: (key: Schema.Json, options?: CallOptions) =>
+      follow(Effect.provideService(store.read(key, options), InheritedRetries.Idempotent, true), options),
     write: (key, value, options) => follow(store.write(key, value, options), options),
     cas: (key, change, options) => follow(store.cas(key, change, options), options)
   }

@@ -1,9 +1,9 @@
 /**
  * The rule that keeps retransmissions from filling a slow link.
  *
- * A call resends its request at every step of its schedule, if the request is short and the retransmissions in flight to
- * its receiver are within a budget. Otherwise the call _holds back_: it sends a short probe instead, and resends once
- * a later call has been answered, which shows a loss as in TCP's RACK-TLP (RFC 8985).
+ * A call resends its request at every step of its schedule, if the request is short and the retransmissions in flight
+ * to its receiver are within a budget. Otherwise the call _holds back_: it sends a short probe instead, and resends
+ * once a later call has been answered, which shows a loss as in TCP's RACK-TLP (RFC 8985).
  *
  * A retransmission is _in flight_ until a call that began after it has been answered. The rule measures no time, so it
  * works the same on a distant link as on a near one.

@@ -1,31 +1,5 @@
 import { Broadcast, Counter, CustomWorkload, Durability, Duration, Echo, Effect, Flush, GroupCommit, Layer, LinKv, LinTso, Node, NodeId, NodeLimits, NodeProgram, NodeRuntime, NodeStdio, OneWay, Option, Ping, Policy, Raft, Ref, Replicated, Replication, Rpc, Rpcs, Schedule, Schema, Seeds, SeqKv, Simulation, Storage, StorageError, TestNode, TestTransport, Timers, Topology, Transport, VirtualTime, assert, gossip, inNodes, insertAll, it, layer, learn, makeLimits, own, row, type Row, type SequentialObject } from "../support/exports/exampleContext.ts"
 
-it.live("src/deprecated/raft/CallbackRaft.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-let sum = 0
-const counter = yield* Raft.make({
-  name: "counter",
-  command: Schema.Int,
-  apply: (delta) => (sum += delta),
-  element: Schema.Int,
-  take: () => [sum],
-  restore: ([taken = 0]) => {
-    sum = taken
-  }
-})
-
-const total = yield* counter.submit(7)
-yield* counter.upToDate // from here on `sum` includes all earlier commands
-return { counter, total }
-  }))
-)
-
-it.live("src/namespaces/NodeRuntime.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-NodeRuntime.runMain(Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) }))
-  }))
-)
-
 it.live("src/protocol.ts", () =>
   inNodes(() => Effect.gen(function* () {
 const layer = Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) })
@@ -107,6 +81,26 @@ return { timers }
   }))
 )
 
+it.live("src/services/deprecated/raft/CallbackRaft.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+let sum = 0
+const counter = yield* Raft.make({
+  name: "counter",
+  command: Schema.Int,
+  apply: (delta) => (sum += delta),
+  element: Schema.Int,
+  take: () => [sum],
+  restore: ([taken = 0]) => {
+    sum = taken
+  }
+})
+
+const total = yield* counter.submit(7)
+yield* counter.upToDate // from here on `sum` includes all earlier commands
+return { counter, total }
+  }))
+)
+
 it.live("src/services/kv/Kv.ts", () =>
   inNodes(() => Effect.gen(function* () {
 const logs = (yield* LinKv).collection({ key: Schema.String, value: Schema.Array(Schema.Int) })
@@ -129,6 +123,12 @@ it.live("src/services/kv/LinTso.ts", () =>
   inNodes(() => Effect.gen(function* () {
 const startOfTransaction = yield* (yield* LinTso).next
 return { startOfTransaction }
+  }))
+)
+
+it.live("src/services/namespaces/NodeRuntime.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+NodeRuntime.runMain(Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) }))
   }))
 )
 
