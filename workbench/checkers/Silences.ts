@@ -20,7 +20,7 @@ interface Silence {
   readonly timedOut: ReadonlyArray<Call>
 }
 
-/** One sentence for each kind, with the times and the nodes. It holds whether or not a fault of the network explains the silence. */
+/** One sentence for each kind, with the times and the nodes. A fault of the network may explain the silence. */
 export const remarks = (record: Trace.Source & { history: History }, binding: ClientBinding): ReadonlyArray<string> =>
   Array.from(byKind(record.history, binding), ([f, silences]) => {
     const inTime = hasLateReply(record, silences) ? " in time" : ""

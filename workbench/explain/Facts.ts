@@ -203,7 +203,7 @@ const citation = ({ rowOf, rows }: Context, messages: ReadonlyArray<Traced>): st
   return cited.some((row) => row !== undefined) ? ` (${steps(cited)})` : ""
 }
 
-/** Finds requests that arrived at a node before it had answered an earlier request. They may just wait for their turn. */
+/** Finds requests that arrived at a node before it had answered an earlier one. They may just wait their turn. */
 const overlaps = ({ rowOf, run }: Context, asked: ReadonlyArray<Traced>): ReadonlyArray<Fact> =>
   asked.flatMap((second): Fact | [] => {
     const { message, receivedAt = 0 } = second

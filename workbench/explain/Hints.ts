@@ -233,11 +233,12 @@ const loweringCommit = ({ anomaly, proof, run: { trace } }: Explained): Traced |
   if (finding?.kind !== "lost-commit" && finding?.kind !== "nonmonotonic-commit") {
     return undefined
   }
+  const { calls = [] } = Finding.description(anomaly)
   const commitsOf = (offset: string | undefined) =>
     trace.messages.filter(
       (each) =>
         isClient(each.message.src) &&
-        bodyOf(each).type === "commit_offsets" &&
+        calls.includes(bodyOf(each).type) &&
         `${JSON.stringify(bodyOf(each).at("offsets", finding.key))}` === offset
     )
   const since = commitsOf(finding.committed)[0]?.position ?? Infinity

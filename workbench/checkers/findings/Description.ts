@@ -8,7 +8,7 @@ import type { History } from "../../record/History.ts"
  * - `meaning`: the definition, for `glomers doc`.
  * - `sentence`: one case in words, without the full stop.
  * - `remark`: a caption for the wrong reply.
- * - `inGeneral`: what is known about all anomalies of the kind. It continues "In general, ", and claims nothing about a run.
+ * - `inGeneral`: what holds for all anomalies of the kind, and claims nothing about a run. It follows "In general, ".
  * - `isUntested`: the anomaly shows no bug. It only says that something was not tested, or could not be decided.
  * - `isRoot`: clients cannot use such a reply, so other anomalies follow from it.
  * - `leads`: whether a case with this proof explains the other anomalies of its run, and is therefore shown first.
