@@ -8,8 +8,8 @@ import { Disconnected, fromClient, type NatsError, NoAnswer, Refused } from "./N
 import * as ReplicatedWrite from "./ReplicatedWrite.ts"
 
 /**
- * The key is not at the expected revision, or exists though it was to be created. Among several servers, this is definite
- * only if the bucket was opened with `confirm`.
+ * The key is not at the expected revision, or exists though it was to be created. Among several servers, this is
+ * definite only if the bucket was opened with `confirm`.
  */
 export class Conflict extends Schema.TaggedError<Conflict>()("Conflict", { text: Schema.String }) {
   override readonly message = this.text
@@ -132,8 +132,8 @@ export const open = Effect.fn("Bucket.open")(function* <A>(
 })
 
 /**
- * Writes a key that has no other use, and returns its revision. Only a leader with a majority can do that, and it has then
- * applied all earlier writes. JetStream checks neither before it answers a read.
+ * Writes a key that has no other use, and returns its revision. Only a leader with a majority can do that, and it has
+ * then applied all earlier writes. JetStream checks neither before it answers a read.
  */
 export const fence = Effect.fnUntraced(function* (name: string) {
   const api = yield* jetStream
@@ -142,8 +142,9 @@ export const fence = Effect.fnUntraced(function* (name: string) {
 })
 
 /**
- * Fails unless the server that answers reads has the {@link fence} of this revision. Reads and writes travel on different
- * connections between the servers, so a deposed leader may still get the reads while its successor gets the writes.
+ * Fails unless the server that answers reads has the {@link fence} of this revision. Reads and writes travel on
+ * different connections between the servers, so a deposed leader may still get the reads while its successor gets the
+ * writes.
  */
 export const readFence = Effect.fnUntraced(function* (name: string, revision: number) {
   const last = yield* requestStream(name, (streams, stream) =>

@@ -172,8 +172,8 @@ const revisionOf = (found: Found): number => (Option.isSome(found) ? found.value
 const afterConflict = Schedule.jittered(Schedule.min([Schedule.exponential("1 millis"), Schedule.spaced("100 millis")]))
 
 /**
- * The fences of a bucket, each of which is shared by all operations that wait. A fence is read back unless an earlier one
- * was, over the same connection and within {@link trustedMillis}.
+ * The fences of a bucket, each of which is shared by all operations that wait. A fence is read back unless an earlier
+ * one was, over the same connection and within {@link trustedMillis}.
  */
 const makeFences = Effect.fnUntraced(function* (bucket: string) {
   const { reconnections } = yield* Nats

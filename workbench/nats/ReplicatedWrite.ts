@@ -1,8 +1,8 @@
 /**
  * The outcome of a write to a bucket on several servers.
  *
- * While a partition heals, a write can reach both a deposed leader and its successor. The deposed leader may refuse it at
- * once because of its own stale state, while the successor stores it. So the first answer is not always the outcome.
+ * While a partition heals, a write can reach both a deposed leader and its successor. The deposed leader may refuse it
+ * at once because of its own stale state, while the successor stores it. So the first answer is not always the outcome.
  */
 import type { Msg } from "@nats-io/transport-node"
 import { Duration, Effect, Predicate } from "effect"
@@ -89,7 +89,7 @@ const revisionIn = (description: string): number => Number(/\d+$/.exec(descripti
 /** JetStream's code for a key that is not at the expected revision. */
 const wrongRevision = 10071
 
-/** The code with which nats-server 2.11 and later refuse a conditional write while its key has another write in flight. */
+/** The code with which nats-server 2.11 and later refuse a conditional write while another write is in flight. */
 const writeInFlight = 10164
 
 const outdated: ReadonlySet<number> = new Set([wrongRevision, writeInFlight])

@@ -1,6 +1,6 @@
 /**
- * Sends a request to a node, and prints the reply. The calls of built-in nodes and services are known, so their requests
- * and replies are checked with their schemas. A program behind `glomers bridge` gets any request as it is.
+ * Sends a request to a node, and prints the reply. The calls of built-in nodes and services are known, so their
+ * requests and replies are checked with their schemas. A program behind `glomers bridge` gets any request as it is.
  */
 import { Console, Effect, Record, Schema } from "effect"
 import { find } from "../../../../src/challenges/registry.ts"

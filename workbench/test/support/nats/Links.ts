@@ -83,7 +83,7 @@ const listen = (onConnection: (socket: Socket) => void) =>
     (server) => Effect.sync(() => server.close())
   ).pipe(Effect.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`))
 
-/** Splits the protocol between servers into messages: a line, and after `RMSG` or `HMSG` a payload of the given size. */
+/** Splits the protocol between servers into messages: a line, and after `RMSG` or `HMSG` a payload. */
 const onMessages = (socket: Socket, onMessage: (message: Buffer) => void) => {
   let rest = Buffer.alloc(0)
   socket.on("data", (data: Buffer) => {
