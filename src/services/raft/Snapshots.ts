@@ -5,6 +5,7 @@ import type { NodeId } from "../../protocol/NodeId.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as Commands from "./Commands.ts"
 import * as Persistent from "./Persistent.ts"
+import { isSmallState } from "../shared/NodeLimits.ts"
 import * as Progress from "./Progress.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type * as RaftMessage from "./RaftMessage.ts"
@@ -22,8 +23,9 @@ import * as Sessions from "./Sessions.ts"
 export const takeIfDue = (server: Server): void => {
   const { applied, appliedCharacters, settings, snapshot, snapshotCharacters } = server
   const { limits, snapshotAfter } = settings
-  const isLong = applied - snapshot.lastIncluded.index >= Math.max(snapshotAfter, 2 * snapshot.elements.length)
-  const excess = appliedCharacters - 2 * snapshotCharacters
+  const growth = isSmallState(limits, snapshot.elements.length) ? 0 : 2
+  const isLong = applied - snapshot.lastIncluded.index >= Math.max(snapshotAfter, growth * snapshot.elements.length)
+  const excess = appliedCharacters - growth * snapshotCharacters
   if (excess < (isLong ? 0 : limits.journalCharacters)) {
     return
   }

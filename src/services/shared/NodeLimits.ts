@@ -137,4 +137,18 @@ export const defaultLimits: NodeLimits = makeLimits()
  * The limits in a user's tests, with which a few dozen commands reach an application's snapshots. They only make a node
  * take and fetch snapshots sooner, and refuse nothing.
  */
-export const earlySnapshots: NodeLimits = makeLimits({ journalRecords: 8, raftSnapshotEntries: 8, repairedItems: 8 })
+export const earlySnapshots: NodeLimits = makeLimits({
+  journalRecords: 8,
+  raftSnapshotEntries: 8,
+  repairedItems: 8,
+  smallStateElements: 200
+})
+
+/**
+ * Whether a state with this many elements is written at a fixed interval. A larger state waits longer, to amortise its
+ * cost. Only {@link earlySnapshots} has small states, so that the late commands of a test reach a snapshot too.
+ */
+export const isSmallState = (limits: NodeLimits, elements: number): boolean =>
+  elements < limits.including(noSmallStates).smallStateElements
+
+const noSmallStates = { smallStateElements: 0 }

@@ -117,6 +117,54 @@ describe.each(Object.entries(counters))(`${commands} commands of %s`, (kind, cou
   )
 })
 
+/** The state is the list of all commands, so it grows. `reached` receives the length of each snapshot. */
+const list = { initial: [] as ReadonlyArray<number>, item: Schema.Int, element: Schema.Int }
+const lists = {
+  Raft: (reached: (all: ReadonlyArray<number>) => ReadonlyArray<number>) =>
+    Raft.replicate({
+      ...list,
+      name: "x",
+      command: Schema.Null,
+      apply: (all) => [{}, [...all, all.length]],
+      snapshot: reached,
+      restore: (all) => all
+    }).pipe(
+      Effect.map((state) => handlers(state.submit(null), Effect.succeed(0))),
+      (build) => Count.toLayer(build)
+    ),
+  replication: (reached: (all: ReadonlyArray<number>) => ReadonlyArray<number>) =>
+    Replicated.gossip("x", {
+      ...list,
+      apply: (all, item) => [...all, item],
+      snapshot: reached,
+      merge: (all) => all
+    }).pipe(
+      Effect.map((state) => ofFolded(state as never)),
+      (build) => Count.toLayer(build),
+      Layer.provide([Topology.layer(Topology.direct), Flush.layer(Flush.immediately)])
+    ),
+  "state on the disk": (reached: (all: ReadonlyArray<number>) => ReadonlyArray<number>) =>
+    Count.toLayer(
+      Effect.map(Replicated.local("x", { ...list, apply: (all, item) => [...all, item], compact: reached }), (state) =>
+        ofFolded(state as never)
+      )
+    )
+}
+
+describe.each(Object.entries(lists))("a state of %s that grows with every command", (_, layerOf) => {
+  it.effect("has a snapshot that lacks only its last few commands, at any time in a short test", () =>
+    Effect.gen(function* () {
+      let inSnapshot = 0
+      const layer = layerOf((all) => ((inSnapshot = all.length), all))
+      const node = yield* TestNode.start(layer, { durability: "synced" })
+      for (let count = 1; count <= 100; count++) {
+        yield* node.call(Count.add, {})
+        assert.isAtMost(count - inSnapshot, 8)
+      }
+    })
+  )
+})
+
 describe("the nodes of a test", () => {
   it.effect.each([
     { options: {}, expected: ["memory", "early snapshots"] },
