@@ -9,12 +9,12 @@ import { eventsIn, ownEvents, type Row, type Subject } from "./Rows.ts"
 import { relayOf } from "./Stores.ts"
 import type { Trail } from "./Trails.ts"
 
-/** A sentence, and the index of the row that it points to. A fact about writes has the `trail` of the first. */
+/** A sentence, and the index of the row that it points to. A fact about writes has their `trails`. */
 export interface Fact {
   readonly kind: OfWrite | "repeated" | "overlap" | "unanswered"
   readonly text: string
   readonly row?: number | undefined
-  readonly trail?: Trail
+  readonly trails?: ReadonlyArray<Trail>
 }
 
 type OfWrite = "lost" | "unsent" | "skipped" | "unaware" | "forgotten" | "arrived" | "reached"
@@ -34,7 +34,7 @@ export const find = (run: Run, { proof, repeated, trails }: Subject, rows: Reado
   const alike = Map.groupBy(telling, (trail) => knowledge(context, trail, "…")?.text)
   const ofWrites = [...alike.values()].flatMap((some) => {
     const fact = knowledge(context, some[0]!, steps(some.map(({ request }) => context.rowOf(request))))
-    return fact === undefined ? [] : Object.assign(fact, { trail: some[0]! })
+    return fact === undefined ? [] : Object.assign(fact, { trails: some })
   })
   const isStrong = ({ kind }: Fact) => Number(kind !== "reached" && kind !== "arrived")
   const asked = rows
@@ -197,8 +197,8 @@ const tally = (context: Context, messages: ReadonlyArray<Traced>, answer: Traced
 
 /** Names the steps that show these messages. A row is cited only if every message folded into it is among them. */
 const citation = ({ rowOf, rows }: Context, messages: ReadonlyArray<Traced>): string => {
-  const cited = [...Map.groupBy(messages, rowOf)].map(([row, { length }]) =>
-    rows[row ?? -1]?.repeats.length === length - 1 ? row : undefined
+  const cited = [...Map.groupBy(messages, rowOf)].flatMap(([row, some]) =>
+    rows[row ?? -1]?.repeats.length === some.length - 1 ? row : some.map(() => undefined)
   )
   return cited.some((row) => row !== undefined) ? ` (${steps(cited)})` : ""
 }
@@ -231,8 +231,10 @@ const unanswered = ({ rowOf, run }: Context, asked: ReadonlyArray<Traced>): Read
 
 /** Names rows by their step numbers, as in `steps 3 and 6`. The indexes `undefined` and -1 mean a hidden row. */
 export const steps = (indexes: ReadonlyArray<number | undefined>): string => {
-  const all = [...new Set(indexes)].map((at = -1) => at + 1)
-  const numbers = all.filter((number) => number > 0).toSorted((left, right) => left - right)
-  const named = numbers.length > 5 || all.includes(0) ? [...numbers.slice(0, 3), "others"] : numbers
+  const all = indexes.map((at = -1) => at + 1)
+  const numbers = [...new Set(all)].filter((number) => number > 0).toSorted((left, right) => left - right)
+  const hidden = all.filter((number) => number === 0).length
+  const rest = hidden === 1 && numbers.length <= 3 ? "another" : "others"
+  const named = numbers.length > 5 || hidden > 0 ? [...numbers.slice(0, 3), rest] : numbers
   return numbers.length === 0 ? "not shown" : `${numbers.length > 1 ? "steps" : "step"} ${list(named.map(String))}`
 }

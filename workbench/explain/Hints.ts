@@ -13,6 +13,7 @@ import { type Fact, steps } from "./Facts.ts"
 import type { Run } from "./IndexedRun.ts"
 import { eventsIn, ownEvents, type Row, type Subject } from "./Rows.ts"
 import * as Suspects from "./Suspects.ts"
+import { fewestRepeats } from "./Traffic.ts"
 
 /** An anomaly with its rows, and the facts that are listed below them. */
 interface Explained extends Subject {
@@ -54,9 +55,15 @@ interface Hint {
 const rowOf = (rows: ReadonlyArray<Row>, message: Traced): number =>
   rows.findIndex((row) => (row.isLoose ? ownEvents(row) : eventsIn(row)).some(({ traced }) => traced === message))
 
-const ofCause = ({ anomaly: { cause }, cited }: Explained): Hint | undefined => {
+const ofCause = ({ anomaly: { cause }, cited, rows }: Explained): Hint | undefined => {
   const wording = cause && wordingOf(cause)
-  return wording && { ...wording, proof: cited }
+  return wording && { ...wording, proof: cause.kind === "repeated-message" ? [floodOf(rows, cited[0])] : cited }
+}
+
+/** The index of the row that shows a message, if that row also shows a flood of exact copies of it. */
+const floodOf = (rows: ReadonlyArray<Row>, message: Traced | undefined): number | undefined => {
+  const at = message === undefined ? -1 : rowOf(rows, message)
+  return rows[at]?.isLoose === false && rows[at].repeats.length >= fewestRepeats ? at : undefined
 }
 
 const compareAndSet = "a node changes a key safely with compare-and-set, and reads it again if that fails."
@@ -126,7 +133,7 @@ const factOf = ({ facts }: Explained, kind: Fact["kind"]) => facts.find((fact) =
 const missing = (explained: Explained, kind: Fact["kind"]) => {
   const { anomaly, proof, run } = explained
   const isMissing = (!run.workload.added || Suspects.excess(run, anomaly) < 0) && proof.blamed.every(run.isFinal)
-  const { row, trail } = (isMissing ? factOf(explained, kind) : undefined) ?? {}
+  const { row, trails: [trail] = [] } = (isMissing ? factOf(explained, kind) : undefined) ?? {}
   const isWorking = (server: string) => !run.nodes.includes(server) || silence(run, server) === undefined
   return trail && [...trail.informed.keys()].every(isWorking)
     ? { ...trail, row, node: trail.answer.message.src }
@@ -134,10 +141,15 @@ const missing = (explained: Explained, kind: Fact["kind"]) => {
 }
 
 const byPremise: Record<Candidates.Premise, (explained: Explained) => Hint | undefined> = {
-  forgotten: (explained) => {
-    const { row, trail } = factOf(explained, "forgotten") ?? {}
+  forgotten: ({ facts, run }) => {
+    // A write without an acknowledgement may be lost, and an earlier write may have been replaced.
+    const last = facts
+      .filter(({ kind }) => kind === "forgotten")
+      .flatMap(({ row, trails = [] }) => trails.map(({ request }) => ({ request, row })))
+      .toSorted((left, right) => left.request.position - right.request.position)
+      .findLast(({ request }) => isAcknowledged(run, request))
     return {
-      proof: [trail?.request, row],
+      proof: [last?.request, last?.row],
       text: (cite) =>
         `The restart of ${cite(1)} erased a node's memory of ${cite(0)}. What was stored elsewhere by the time of the crash, and does the node get all of it back?`,
       inGeneral:
@@ -154,7 +166,9 @@ const byPremise: Record<Candidates.Premise, (explained: Explained) => Hint | und
     return {
       proof: isSilent && run.periods.length === 0 ? [request] : [],
       text: (cite) =>
-        `No fault was in force, and the client of ${cite()} got nothing back. On which path does that handler end without a reply, or wait for ever?`
+        `No fault was in force, and the client of ${cite()} got nothing back. What keeps the node from answering?`,
+      inGeneral:
+        "a handler sends no reply if it throws, returns early or waits for ever, as for a lock that an earlier handler has kept."
     }
   },
   lost: (explained) => {
@@ -188,7 +202,7 @@ const byPremise: Record<Candidates.Premise, (explained: Explained) => Hint | und
     )
   },
   arrived: (explained) => {
-    const { trail } = factOf(explained, "arrived") ?? {}
+    const [trail] = factOf(explained, "arrived")?.trails ?? []
     return (
       trail && {
         proof: [trail.informed.get(trail.answer.message.src)],
@@ -217,6 +231,11 @@ const byPremise: Record<Candidates.Premise, (explained: Explained) => Hint | und
       `The id of ${cite()} is above 2^53, and has only the precision of a double. Was it rounded on its way out?`,
     inGeneral: "a string keeps every digit of an id, whereas Reply of Maelstrom's Go library rounds large numbers."
   })
+}
+
+const isAcknowledged = ({ trace }: Run, request: Traced): boolean => {
+  const reply = trace.replyTo(request)
+  return reply !== undefined && bodyOf(reply).error === undefined
 }
 
 /** Whether the reply to a poll begins before the offset that was asked for. */

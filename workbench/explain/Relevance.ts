@@ -34,6 +34,7 @@ export const staleRead = ({ finding }: Anomaly, proof: Proof, misses: ReadonlyAr
 /**
  * Returns a check that the anomaly is about a `replaced` value, which its overwriter had last seen as `basis`. The
  * proof of a counter mentions no addition. There the total must not be too high, and the value must be a possible sum.
+ * A total that went back needs a write that lowered the value.
  */
 export const overwrite = ({ calls, workload: { added } }: Run, { finding }: Anomaly, proof: Proof) => {
   const amounts = calls.map(({ invocation }) => Number(added?.(invocation) ?? 0))
@@ -45,7 +46,8 @@ export const overwrite = ({ calls, workload: { added } }: Run, { finding }: Anom
   const [isMentioned, most] = [mentionsOf(proof), sum(amounts.map(Math.abs))]
   const counts = (word: string) => (added === undefined ? isMentioned(word) : !isTooHigh && Number(word) <= most)
   return (basis: unknown, replaced: unknown, written: unknown): boolean =>
-    differences(replaced, written).some(counts) || differences(basis, replaced).some(counts)
+    (finding?.kind !== "went-back" || sum(numbersIn(written)) < sum(numbersIn(replaced))) &&
+    (differences(replaced, written).some(counts) || differences(basis, replaced).some(counts))
 }
 
 const mentionsOf = ({ calls }: Proof): ((word: string) => boolean) => {

@@ -42,7 +42,12 @@ export const findOverwrite = (run: Run, anomaly: Anomaly, proof: Proof): Reason 
     .flatMap((write) => overwritesOf(run)(write) ?? [])
     .filter(({ newer, reason }) => reason.cause.kind !== "blind-write" || !isRequested(run, newer))
   const isRelevant = Relevance.overwrite(run, anomaly, proof)
-  const relevant = related.filter(({ basis, newer }) => isRelevant(basis?.value, newer.last!.value, newer.value))
+  const all = related.filter(({ basis, newer }) => isRelevant(basis?.value, newer.last!.value, newer.value))
+  // A node that has lost a race for one key may go on to write an unread key, whose name it has derived from the first.
+  const races = all.filter(({ basis, newer }) => isUpdate(newer, basis)).map(({ newer }) => newer.asked)
+  const followsRace = ({ message, position }: Traced) =>
+    races.some((race) => race.message.src === message.src && race.position < position)
+  const relevant = all.filter(({ basis, newer }) => basis !== undefined || !followsRace(newer.asked))
   const changed = relevant.filter(({ newer }) => !same(newer.value, newer.last!.value))
   const writes = run.calls.filter((call) => isWrite(run, call))
   const overwrite = changed.find(({ newer }) => isDuring(run, writes, newer.last!.asked)) ?? changed[0] ?? relevant[0]

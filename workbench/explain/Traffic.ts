@@ -12,7 +12,7 @@ export const repetition = ({ nodes, trace }: Run): Reason | undefined => {
   const last = trace.messages.slice(-10_000).filter(isBetweenServers)
   const ofNodes = last.filter(({ message }) => nodes.includes(message.src))
   const unasked = ofNodes.filter((each) => trace.requestOf(each) === undefined)
-  const own = largest(Map.groupBy(unasked, contentOf).values()).length >= fewest ? unasked : ofNodes
+  const own = largest(Map.groupBy(unasked, contentOf).values()).length >= fewestRepeats ? unasked : ofNodes
   const lost = own.filter((each) => trace.fateOf(each).kind === "lost")
   const suspects = 2 * lost.length > own.length ? lost : own
   const alike = largest(Map.groupBy(suspects, contentOf).values())
@@ -24,7 +24,7 @@ export const repetition = ({ nodes, trace }: Run): Reason | undefined => {
     const cause = { kind: "repeated-in-vain", ...sentOf(first), count: onLink.length, fault } as const
     return { cause, messages: onLink.slice(0, 3) }
   }
-  if (first === undefined || alike.length < fewest) {
+  if (first === undefined || alike.length < fewestRepeats) {
     const messages = lastArrived(own, 3)
     return messages[0] && { cause: { kind: "distinct-messages", ...sentOf(messages.at(-1)!) }, messages }
   }
@@ -51,7 +51,7 @@ const lastArrived = (all: ReadonlyArray<Traced>, count: number) =>
   all.filter(({ received }) => received !== undefined).slice(-count)
 
 /** The fewest equal messages that count as a repetition. */
-const fewest = 100
+export const fewestRepeats = 100
 
 /** Whether `next` was sent after `first`, in the opposite direction. */
 const turnsBack = ({ message: first }: Traced, { message: next }: Traced): boolean =>
@@ -59,7 +59,7 @@ const turnsBack = ({ message: first }: Traced, { message: next }: Traced): boole
 
 /** The last of these messages that arrived and was answered, with the answer and the next such exchange. */
 const lastReturned = (alike: ReadonlyArray<Traced>, all: ReadonlyArray<Traced>, replyTo: Trace["replyTo"]) => {
-  for (const asked of alike.toReversed().slice(0, fewest)) {
+  for (const asked of alike.toReversed().slice(0, fewestRepeats)) {
     const answers = bodyOf(asked).id === undefined ? all : [replyTo(asked) ?? asked]
     const answer = answers.find(
       (each) => turnsBack(asked, each) && each.received !== undefined && each.sent >= arrival(asked)

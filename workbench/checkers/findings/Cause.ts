@@ -104,6 +104,5 @@ export type Cause = Proved | StoredCause
 
 export const sentence = (cause: Proved): string => `${causes[cause.kind](cause as never)}.`
 
-/** The sentence for something that happened, but has not been shown to be the cause. */
-export const observation = (cause: Proved): string =>
-  `${sentence(cause)} The run does not show that the failure depends on this.`
+/** Adds to the sentence about something that happened that it has not been shown to be the cause. */
+export const observation = (text: string): string => `${text} The run does not show that the failure depends on this.`

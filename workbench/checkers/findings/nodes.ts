@@ -121,7 +121,8 @@ export const nodes = {
     sentence: ({ count, stalled }: { count: number; stalled?: number | undefined }) =>
       `${count} messages were sent between servers within a second, and the test was stopped` +
       (stalled === undefined ? "" : `: a request had been unanswered for ${stalled} s, and no fault explains that`),
-    blames: "none"
+    blames: "none",
+    inGeneral: "traffic ends only if every retry has an end, and if a message does not lead to new messages for ever."
   },
   "circulating-message": {
     name: "endless-messages",

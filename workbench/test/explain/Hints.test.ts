@@ -3,6 +3,7 @@ import { Effect } from "effect"
 import type { Description } from "../../checkers/findings/Description.ts"
 import { kinds } from "../../checkers/findings/kinds.ts"
 import type { WorkloadName } from "../../workloads/Workloads.ts"
+import { claimOf } from "../support/explain/claims.ts"
 import { explain, hintOf, type Settings } from "../support/explain/mistakes.ts"
 import { script } from "../support/explain/script.ts"
 
@@ -11,10 +12,12 @@ const crashes: Settings = { nemesis: ["crash"], nodeCount: 1 }
 const alone: Settings = { nodeCount: 1, rate: 200, latency: "5 millis" }
 const slow: Settings = { nodeCount: 2, latency: "60 millis" }
 const rare: Settings = { nodeCount: 1, rate: 8, timeLimit: "3 seconds", recovery: "3 seconds" }
+const racing: Settings = { nodeCount: 2, concurrency: 4, rate: 100, latency: "10 millis", seed: "0" }
 const total: Settings = { availability: "total" }
 
 const wrongTotal = "final-read-unacceptable"
 const busy: Settings = { rate: 200 }
+const flood = "endless-messages"
 
 /** A mistake, the anomaly that it causes, the premise of its hint, and the text of the step that proves the premise. */
 const cases: ReadonlyArray<readonly [string, WorkloadName, Settings, string, string?, RegExp?]> = [
@@ -35,6 +38,11 @@ const cases: ReadonlyArray<readonly [string, WorkloadName, Settings, string, str
   ["repeats-send", "kafka", slow, "int-poll-skip", "repeated", /^send/],
   ["renumbers-polls", "kafka", { ...alone, timeLimit: "3 seconds" }, "duplicate", "rewound", /^poll/],
   ["rounds-ids", "unique-ids", {}, "duplicated", "rounded", /^generate/],
+  ["replies-to-replies", "broadcast", {}, flood, "repeated-message", /the same \d{3,} more times/],
+  ["offsets-without-cas", "kafka", racing, "inconsistent-offsets", "blind-write", /^write key="next /],
+  // No step of these floods shows one message many times.
+  ["doubles-messages", "broadcast", { nodeCount: 2 }, flood],
+  ["refuses-refusals", "echo", { nodeCount: 2, rate: 1000, timeLimit: "2 seconds" }, flood],
   // Neither the sign of a total, nor requests that overlap or go to different nodes, nor a fault proves a mistake.
   ["takes-greatest-total", "g-counter", { latency: "200 millis" }, wrongTotal],
   ["repeats-delta", "g-counter", slow, wrongTotal],
@@ -112,6 +120,41 @@ describe("the hint for a run that was not shrunk", () => {
     })
     assert.deepStrictEqual(given, [undefined, "unanswered"])
   })
+
+  it.effect("does not blame the handler that waits for a lock which another handler has kept", () =>
+    Effect.gen(function* () {
+      const { all } = yield* explain("keeps-commit-lock", "kafka", { nodeCount: 1, timeLimit: "2 seconds" })
+      const [hint, inGeneral] = all.find((each) => hintOf(each)?.kind === "unanswered")!.explanation!.hints
+      assert.notInclude(hint, "handler")
+      assert.match(inGeneral!, /^In general, .* a lock that an earlier handler has kept/)
+    })
+  )
+
+  it.effect("about a restart names the last acknowledged write, and the restart that followed it", () =>
+    Effect.gen(function* () {
+      const { all } = yield* explain("loads-wrong-file", "lin-kv", {
+        concurrency: 12,
+        rate: 30,
+        latency: "2 millis",
+        timeLimit: "5 seconds",
+        recovery: "10 seconds",
+        nemesis: ["crash"],
+        nemesisTargets: ["all"],
+        nemesisInterval: "1 second",
+        nemesisAlwaysStrikes: true,
+        seed: "0"
+      })
+      const hinted = all.filter((each) => hintOf(each)?.kind === "forgotten")
+      assert.isNotEmpty(hinted)
+      for (const evidence of hinted) {
+        const [hint, { facts, steps }] = [hintOf(evidence)!, evidence.explanation!]
+        const isAcknowledged = (index: number) => !steps[index]!.notes.includes("NEVER ANSWERED")
+        const erased = facts.flatMap((fact) => claimOf(fact).writes).filter(isAcknowledged)
+        assert.deepStrictEqual(hint.writes, [Math.max(...erased)])
+        assert.isAbove(hint.steps[0]!, hint.writes[0]!)
+      }
+    })
+  )
 
   it.each([
     { commits: [5], listed: undefined, given: undefined },

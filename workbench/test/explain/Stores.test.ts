@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { claimOf } from "../support/explain/claims.ts"
 import { explain } from "../support/explain/mistakes.ts"
+import { script } from "../support/explain/script.ts"
 
 describe("a store", () => {
   it.effect("is not blamed for a stale read that the node repeated", () =>
@@ -34,10 +35,26 @@ describe("a store", () => {
       const { all } = yield* explain("adds-alone-with-statistics", "g-counter", { kv: "stale" })
       const { cause, explanation } = all.find(({ name }) => name === "final-read-unacceptable")!
       assert.isUndefined(cause)
-      assert.include(
+      assert.includeMembers(
         explanation!.facts.map((fact) => claimOf(fact).kind),
-        "observed"
+        ["observed", "stalest"]
       )
     })
   )
+
+  it.each([
+    { written: 7, cause: "blind-write" },
+    { written: 9, cause: undefined }
+  ])("gives the cause $cause for a total that went back if $written replaced 8", ({ cause, written }) => {
+    const { call, explain, store } = script("g-counter")
+    call(0, { type: "add", delta: 9 }, 9, {})
+    const first = call(0, { type: "read" }, null, { value: 8 }, 8)
+    const second = call(0, { type: "read" }, null, { value: 7 }, 7, {}, () => {
+      store.read("n1", "sum", 6)
+      store.write("n0", "sum", 8)
+      store.write("n1", "sum", written)
+    })
+    const facts = { node: "n0", before: 8, returned: 7 }
+    assert.strictEqual(explain({ kind: "went-back", ...facts }, [first, second]).cause?.kind, cause)
+  })
 })

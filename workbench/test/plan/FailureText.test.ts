@@ -1,8 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import * as Finding from "../../checkers/findings/Finding.ts"
 import { reportOf } from "../../plan/execute.ts"
 import { details } from "../../plan/FailureText.ts"
 import { mainProblem } from "../../plan/TestReport.ts"
 import * as TestOptions from "../../run/TestOptions.ts"
+import { explain } from "../support/explain/mistakes.ts"
 import { ok, type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
 /** The report and its lines for a history of two nodes whose entries are a second apart. */
@@ -52,6 +55,19 @@ describe("an invalid run", () => {
     assert.isTrue(lines[1]!.startsWith(`  ${name}`), lines[1])
     assert.notInclude(`${mainProblem(report)!.message}`, "not tested")
   })
+
+  it.effect("states a cause once, although several problems have it", () =>
+    Effect.gen(function* () {
+      const settings = { nodeCount: 2, concurrency: 4, rate: 100, latency: "10 millis", seed: "0" } as const
+      const { all } = yield* explain("overwrites-log", "kafka", settings)
+      const cause = Finding.explanation(all[0]!)!
+      const anomalies = all.filter((each) => Finding.explanation(each) === cause)
+      assert.isAbove(anomalies.length, 1)
+      const text = details({ ...judged("unique-ids", false).report, valid: false, anomalies, warnings: [] })
+      anomalies.forEach(({ name }) => assert.include(text, `  ${name}: `))
+      assert.lengthOf(text.split(cause), 2)
+    })
+  )
 })
 
 describe("a kind of request that is never answered again", () => {

@@ -14,12 +14,13 @@ export interface Count {
 const { raw } = String
 const [node, src] = [raw`(?<node>n\d+)`, raw`(?<src>n\d+)`]
 const value = raw`the value (?<value>\d+)(?: of key (?<key>\d+))?`
-const steps = raw`steps? \d+(?:(?:,| and) (?:\d+|others))*`
+const steps = raw`steps? \d+(?:(?:,| and) (?:\d+|another|others))*`
 const anySteps = `(?<steps>${steps}|not shown)`
 const count = raw`(?:1 was lost|\d+ were lost|\d+ arrived|\d+ had not arrived yet)(?: \(${steps}\))?`
 const tally = `${count}(?:(?:,| and) ${count})*`
 const fates = `${tally}(?:, and none followed)?`
 const further = raw`(?<nodes>[^.]+)(?:\. Of those that were sent further, ${fates})?`
+const unproved = "The run does not show that the failure depends on this"
 
 const facts = {
   unaware:
@@ -36,13 +37,13 @@ const facts = {
   relayed:
     raw`${node} received what ${src} had written to [\w-]+ during (?<writer>T\d+) \(${anySteps}\), ` +
     raw`and still answered T\d+ without the write of \k<writer>`,
-  observed: raw`.+\. The run does not show that the failure depends on this`,
+  stalest: raw`In this run, seq-kv was as stale as sequential consistency allows .* is usually fresher\. ${unproved}`,
+  observed: raw`.+\. ${unproved}`,
   repeated:
     raw`${node} received the same request from ${src} twice \(${anySteps}\)\. ` +
     "The second was sent before a reply to the first had arrived",
   overlap: raw`Two requests overlap on ${node}: (?<steps>step \d+ arrives before step \d+) is answered`,
   unanswered: raw`${node} never answered the (?<type>\w+) of (?<steps>step \d+)(?:, so the (?<f>\w+) that it belongs to did not succeed)?`,
-  stalest: "In this run, seq-kv was as stale as sequential consistency allows .* is usually fresher",
   faultless: "This smallest run needs no fault",
   needed:
     "(?:The fault is needed: without it|Each fault is needed: without any one of them), this run does not fail in this way"
@@ -113,7 +114,7 @@ export const claimOf = (fact: string) => {
       fate: fate!,
       count: Number(count),
       steps: indexesIn(cited),
-      isWhole: cited !== undefined && !cited.includes("others")
+      isWhole: cited !== undefined && !cited.includes("other")
     })
   )
   return {
