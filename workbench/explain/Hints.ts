@@ -79,7 +79,7 @@ const wordingOf = (cause: Cause): Omit<Hint, "proof"> | undefined => {
     case "repeated-message":
       return {
         text: (cite) =>
-          `The message of ${cite(0)} is sent over and over. What makes a node send it again, and what should end that?`
+          `The message of ${cite(0)} is sent over and over. What is its sender waiting for, and why does that not happen?`
       }
     case "repeated-in-vain":
       return {
@@ -116,7 +116,7 @@ const wordingOf = (cause: Cause): Omit<Hint, "proof"> | undefined => {
     case "blind-write":
       return {
         text: (cite) =>
-          `The write of ${cite(-1)} replaced that of ${cite(-2)}. What prevents a write from replacing a change that the writer has not read?`,
+          `The write of ${cite(-1)} followed that of ${cite(-2)}, which its sender had not read. What keeps two nodes from building on the same old value?`,
         inGeneral: compareAndSet
       }
     default:

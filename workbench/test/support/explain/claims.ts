@@ -78,7 +78,7 @@ const premises = {
   backlog: `In ${cited}, ${node} was still storing old additions`,
   "stale-read": `The value of ${cited} is older than the write of ${write}`,
   "overtaken-write": `The write of ${cited} was sent before that of ${write}, and arrived after it`,
-  "blind-write": `The write of ${cited} replaced that of ${write}`,
+  "blind-write": `The write of ${cited} followed that of ${write}, which its sender had not read`,
   forgotten: `The restart of ${cited} erased a node's memory of ${write}`,
   unanswered: `No fault was in force, and the client of ${cited} got nothing back`,
   lost: `The message of ${cited} was lost, and no later one brought the write of ${write} to ${node}`,
