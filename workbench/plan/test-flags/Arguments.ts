@@ -133,7 +133,7 @@ export const values = (args: Arguments): ReadonlyMap<string, ReadonlyArray<strin
 const everywhere = { withValue: ["--completions", "--log-level"], switches: ["--help", "-h", "--version", "--wizard"] }
 
 export const maelstromFlags = {
-  withValue: new Set([...everywhere.withValue, "--strategy", "--out"]),
+  withValue: new Set([...everywhere.withValue, "--strategy", "--durability", "--data-dir", "--out"]),
   switches: new Set([...everywhere.switches, "--json", "--verbose"])
 }
 

@@ -16,6 +16,8 @@ export interface Options {
   readonly maelstrom: string
   /** The executable for the nodes. */
   readonly nodes: string
+  /** The further arguments of every node. */
+  readonly nodeFlags: ReadonlyArray<string>
   /** The working directory, in which Maelstrom creates its store. */
   readonly directory: string
   /** Whether to print Maelstrom's output on stderr. */
@@ -81,13 +83,13 @@ export const run = Effect.fn("MaelstromRun.run")(function* (plan: MaelstromPlan,
  */
 const follow = Effect.fnUntraced(function* (
   plan: MaelstromPlan,
-  { directory, maelstrom, nodes, progress, verbose }: Options
+  { directory, maelstrom, nodeFlags, nodes, progress, verbose }: Options
 ) {
   const beganMillis = yield* Clock.currentTimeMillis
   const fileSystem = yield* FileSystem.FileSystem
   const file = yield* fileSystem.makeTempFileScoped({ prefix: "glomers-maelstrom-" })
   const output = yield* fileSystem.open(file)
-  const redirected = ["-c", 'exec "$@" >"$0" 2>&1', file, maelstrom, ...commandLine(plan, nodes)]
+  const redirected = ["-c", 'exec "$@" >"$0" 2>&1', file, maelstrom, ...commandLine(plan, nodes), ...nodeFlags]
   const handle = yield* ChildProcess.make("/bin/sh", redirected, {
     cwd: directory,
     stdin: "ignore",

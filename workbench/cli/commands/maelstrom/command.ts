@@ -1,4 +1,5 @@
 import { Argument, Command, Flag } from "effect/cli"
+import { durability } from "../../../plan/test-flags/TestFlags.ts"
 import * as CommonFlags from "../../command-flags/CommonFlags.ts"
 
 export const parameters = {
@@ -12,6 +13,11 @@ export const parameters = {
     Argument.withDescription("Flags of Maelstrom, which override the official ones")
   ),
   strategy: CommonFlags.strategy("Built-in solution to run"),
+  durability,
+  dataDir: CommonFlags.path("data-dir", "a path").pipe(
+    Flag.withDescription("Folder for the nodes' stored data, with a new subfolder per run; created if needed"),
+    Flag.optional
+  ),
   out: CommonFlags.out("The folder in which Maelstrom runs and creates its store").pipe(Flag.withDefault(".")),
   json: CommonFlags.json("run"),
   verbose: CommonFlags.toggle("verbose", "Print Maelstrom's output on stderr")

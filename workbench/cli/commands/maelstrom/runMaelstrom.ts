@@ -1,8 +1,9 @@
 /** Runs challenges one after another under the real Maelstrom, and prints their reports. */
 import { Config, Console, Effect, FileSystem, Option, Path } from "effect"
-import { prepareFolder } from "../../output/Output.ts"
+import { prepareFolder, remark } from "../../output/Output.ts"
 import { delimiter } from "node:path"
 import { official } from "../../../../src/challenges/Official.ts"
+import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
 import * as FailureText from "../../../plan/FailureText.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
@@ -10,6 +11,7 @@ import * as Text from "../../../plan/Text.ts"
 import * as ProgressLine from "../../output/ProgressLine.ts"
 import { cannotRun, Invalid } from "../../../plan/CannotRun.ts"
 import * as MaelstromRun from "./MaelstromRun.ts"
+import * as NodeFlags from "./NodeFlags.ts"
 import * as ReachedRate from "./ReachedRate.ts"
 import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
@@ -19,9 +21,11 @@ export const runMaelstrom = Effect.fn("runMaelstrom")(function* (input: Input<ty
   const { flags, json, out, verbose } = input
   const challenge = Option.getOrUndefined(input.challenge)
   const plans = yield* MaelstromRun.plans(challenge, Option.getOrUndefined(input.strategy), flags)
+  yield* NodeFlags.check(input)
   const maelstrom = yield* findMaelstrom(challenge ?? "all")
   const nodes = yield* findNodes
   yield* prepareFolder(out)
+  yield* remark(plans.flatMap((plan) => ChallengeLookup.remarks(plan.challenge, plan.strategy, input.durability)))
 
   const reports: Array<TestReport.TestReport> = []
   const printTable = Effect.suspend(() =>
@@ -29,7 +33,9 @@ export const runMaelstrom = Effect.fn("runMaelstrom")(function* (input: Input<ty
   )
   for (const plan of plans) {
     const run = (progress: MaelstromRun.Options["progress"]) =>
-      MaelstromRun.run(plan, { maelstrom, nodes, directory: out, verbose, progress })
+      Effect.flatMap(NodeFlags.forRun(input, plan.challenge.id), (nodeFlags) =>
+        MaelstromRun.run(plan, { maelstrom, nodes, nodeFlags, directory: out, verbose, progress })
+      )
     const report = yield* ProgressLine.showing(
       `challenge ${plan.challenge.id}`,
       shown(plan),

@@ -34,6 +34,43 @@ describeProgram("glomers maelstrom", (it) => {
     })
   )
 
+  it.effect("passes --durability to the nodes, and a new folder in a relative --data-dir for each run", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const path = yield* Path.Path
+      const data = `${yield* temporaryDirectory}/data`
+      const args = ["3a", "--durability", "synced", "--rate", "10", "--data-dir", path.relative(".", data)]
+      const folders = new Set<string>()
+      for (const _ of [1, 2]) {
+        const { code, out, stderr } = yield* maelstrom(args)
+        assert.deepStrictEqual([stderr, code], ["", 0])
+        const [, folder = ""] =
+          / --rate 10 -- node 3a --strategy \S+ --durability synced --data-dir (\S+)$/.exec(yield* commandLine(out)) ??
+          []
+        assert.strictEqual(path.dirname(folder), data)
+        assert.isTrue(yield* fileSystem.exists(`${folder}/n0/values.log`))
+        folders.add(folder)
+      }
+      assert.strictEqual(folders.size, 2)
+    })
+  )
+
+  it.effect("names a --data-dir that cannot be created, and does not start Maelstrom", () =>
+    Effect.gen(function* () {
+      const { code, out, stderr } = yield* maelstrom(["3a", "--data-dir", "package.json/data"])
+      assert.strictEqual(code, 2)
+      assert.match(stderr, /^glomers: cannot write to --data-dir package\.json\/data: [^\n]+\n$/)
+      assert.deepStrictEqual(yield* (yield* FileSystem.FileSystem).readDirectory(out), [])
+    })
+  )
+
+  it.effect("remarks on a --durability that the strategy does not implement", () =>
+    Effect.gen(function* () {
+      const { code, stderr } = yield* maelstrom(["1", "--durability", "replicated"])
+      assert.deepStrictEqual([stderr, code], ["glomers: without effect on 1 echo: --durability\n", 0])
+    })
+  )
+
   it.effect.each([
     { flags: ["--rate", "0.12"], share: "83 %" },
     { flags: ["--rate", "0.5", "--time-limit", "1"], share: "100 %" },
@@ -158,6 +195,9 @@ describeProgram("glomers maelstrom", (it) => {
     { args: ["1", "-w", "broadcast"], names: "-w" },
     { args: ["1", "--workload=broadcast"], names: "--workload" },
     { args: ["1", "--bin", "x"], names: "--bin" },
+    { args: ["3a", "--durability", "synced"], names: "requires --data-dir" },
+    { args: ["3a", "--durability", "paper"], names: "paper" },
+    { args: ["3a", "--data-dir", "data", "--test-count", "2"], names: "--test-count" },
     { args: ["--rate", "5", "1"], names: "--rate" }
   ])("refuses $args in one line on stderr that names what is wrong, with exit code 2", ({ args, names }) =>
     Effect.gen(function* () {
