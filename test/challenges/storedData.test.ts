@@ -102,9 +102,9 @@ layer(NodeFileSystem.layer, { excludeTestServices: true })(
       }))
     ]
     it.effect.each([
-      ...["382e81cf", "b6e1159b"].flatMap((commit) => ofSingleLog.map((sample) => ({ commit, sample }))),
+      ...["382e81cf", "b6e1159b", "de71d8da"].flatMap((commit) => ofSingleLog.map((sample) => ({ commit, sample }))),
       ...inBoth.map((sample) => ({ commit: "adcdf1da", sample })),
-      ...["76f6f855", "5944d091", "382e81cf", "b6e1159b"].flatMap((commit) =>
+      ...["76f6f855", "5944d091", "382e81cf", "b6e1159b", "de71d8da"].flatMap((commit) =>
         [...inBoth, ...onlyInVersion2].map((sample) => ({ commit, sample }))
       )
     ])("recovers all that $sample.id of $commit has stored", ({ commit, sample: { id, reply, request } }) =>

@@ -14,6 +14,7 @@ import { fromStore } from "../../../src/services/kv/Kv.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
 import * as NatsServer from "../../testbed/NatsServer.ts"
+import released from "../fixtures/released/clusters/de71d8da.json" with { type: "json" }
 
 const cluster = ClusterName.make("test")
 
@@ -85,6 +86,15 @@ describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
       const { ts } = yield* onceServed(client.call(Timestamp, NodeId.make("lin-tso"), {}))
       assert.isAtLeast(ts, 0)
       assert.isAbove(requests, away)
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("continue a cluster that release 0.8.0 has created", () =>
+    Effect.gen(function* () {
+      const records = yield* Bucket.open(NatsCluster.bucket(cluster, "record"), Json)
+      yield* records.write("cluster", released)
+      const joined = yield* NatsCluster.join(cluster, { challenge: "5b", strategy: "sharded", build: "later" })
+      assert.deepStrictEqual([joined.nodes, joined.build], [released.nodes, "later"])
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 

@@ -13,8 +13,8 @@ describe("the record of a sweep", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.effect.each(["e12a08c5", "adcdf1da", "76f6f855", "5944d091"])(
-    "that %s stored in version 2 or 3 opens whole, and is written again with all its keys",
+  it.effect.each(["e12a08c5", "adcdf1da", "76f6f855", "5944d091", "de71d8da"])(
+    "that %s stored in versions 2 to 4 opens whole, and is written again with all its keys",
     (commit) =>
       Effect.gen(function* () {
         const folder = `${import.meta.dirname}/../fixtures/released/sweeps/${commit}`

@@ -87,9 +87,19 @@ describeProgram("a run of an earlier release", (it) => {
     { commit: "5944d091", workload: "kafka", code: 0, has: [] },
     { commit: "5944d091", workload: "g-counter", code: 0, has: [] },
     { commit: "5944d091", workload: "echo", code: 1, has: [] },
-    { commit: "382e81cf", workload: "txn-list-append", code: 1, has: [] }
+    { commit: "382e81cf", workload: "txn-list-append", code: 1, has: [] },
+    { commit: "de71d8da", workload: "broadcast", code: 1, has: ["smallest", "pinpoint"] },
+    { commit: "de71d8da", workload: "txn-rw-register", code: 1, has: ["smallest"] },
+    { commit: "de71d8da", workload: "unique-ids", code: 1, has: ["smallest"] },
+    { commit: "de71d8da", workload: "lin-kv", code: 1, has: ["smallest"] },
+    { commit: "de71d8da", workload: "lin-kv-mute", code: 1, has: [] },
+    { commit: "de71d8da", workload: "kafka", code: 0, has: [] },
+    { commit: "de71d8da", workload: "g-counter", code: 0, has: [] },
+    { commit: "de71d8da", workload: "g-counter-unmatched", code: 0, has: [] },
+    { commit: "de71d8da", workload: "echo", code: 1, has: [] },
+    { commit: "de71d8da", workload: "echo-unanswered", code: 1, has: ["smallest"] }
   ])(
-    "in the formats run 3 to 5 opens whole, and keeps its verdict: $workload of $commit",
+    "in the formats run 3 to 6 opens whole, and keeps its verdict: $workload of $commit",
     ({ code, commit, has, workload }) =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
@@ -99,6 +109,8 @@ describeProgram("a run of an earlier release", (it) => {
         assert.strictEqual((yield* run(["open", folder], { PATH: "" })).code, 0)
         const summary = yield* summaryIn(folder)
         assert.deepStrictEqual(summary.anomalies, stored.anomalies)
+        assert.deepStrictEqual(summary.warnings, stored.warnings)
+        assert.includeMembers(summary.remarks ?? [], stored.remarks ?? [])
         assert.includeMembers(Object.keys(summary), has)
 
         const checked = yield* invoke(["check", folder, "--json"])

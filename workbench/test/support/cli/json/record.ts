@@ -19,7 +19,8 @@ const releases = [
   "76f6f855",
   "5944d091",
   "382e81cf",
-  "b6e1159b"
+  "b6e1159b",
+  "de71d8da"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
