@@ -1,3 +1,5 @@
-# pnpm runs only the install scripts that are listed here. This one installs the Node 24 on which the workbench runs.
+# pnpm runs only the install scripts that are allowed here. That of `node` installs the Node 24 on which the workbench runs.
 allowBuilds:
   node: true
+  # This script of `swagger-ui-dist` would report each installation to its makers. `package.json` turns it off for npm.
+  "@scarf/scarf": false

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs"
 import { join, relative } from "node:path"
 import { build, defineConfig, type Plugin } from "rolldown"
 import { digestOf } from "./tools/build/digest.ts"
+import * as Licences from "./tools/build/Licences.ts"
 import { onlyUsedExports } from "./tools/build/onlyUsedExports.ts"
 import { reportPage } from "./tools/build/report.ts"
 
@@ -56,6 +57,8 @@ const native: Plugin = {
   }
 }
 
+const licences = Licences.make()
+
 const target = { target: "node20" } as const
 
 /**
@@ -71,7 +74,7 @@ const node: Plugin = {
     const { output } = await build({
       input: join(import.meta.dirname, "workbench/cli/commands/node/startNode.ts"),
       platform: "node",
-      plugins: [onlyUsedExports],
+      plugins: [onlyUsedExports, licences.plugin],
       write: false,
       transform: target,
       output: { format: "esm", minify: true, codeSplitting: false }
@@ -80,12 +83,20 @@ const node: Plugin = {
   }
 }
 
+/** Adds the licences of the program. It must follow {@link node}, whose build adds modules. Each page has its own. */
+const licenceFile: Plugin = {
+  name: "licence-file",
+  generateBundle() {
+    this.emitFile({ type: "asset", fileName: Licences.fileName, source: licences.text() })
+  }
+}
+
 // Maelstrom starts a single file, which also runs on Node 20 and without node_modules. Code that a node does not need is in
 // chunks beside it.
 export default defineConfig({
   input: { glomers: "workbench/cli/main.ts" },
   platform: "node",
-  plugins: [onlyUsedExports, node, reportPage, templates, native],
+  plugins: [onlyUsedExports, node, reportPage, templates, native, licences.plugin, licenceFile],
   transform: { ...target, define },
   output: {
     dir: "dist",

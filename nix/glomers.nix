@@ -9,6 +9,7 @@ let
   src = lib.fileset.toSource {
     root = ../.;
     fileset = lib.fileset.unions [
+      ../LICENSE
       ../package.json
       ../rolldown.config.ts
       ../src
@@ -46,9 +47,10 @@ runCommand "glomers-${manifest.version}"
     sed -i '1s|^#!.*|#!${nodejs_24}/bin/node|' dist/glomers.mjs
     chmod +x dist/glomers.mjs
 
-    mkdir -p $out/bin $out/lib
+    mkdir -p $out/bin $out/lib $out/share/doc/glomers
     mv dist $out/lib/glomers
     ln -s ../lib/glomers/glomers.mjs $out/bin/glomers
+    ln -s ../../../lib/glomers/LICENSES.txt $out/share/doc/glomers/LICENSES.txt
 
     PATH="" $out/bin/glomers --version
   ''

@@ -6,17 +6,23 @@ import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { build, type Plugin } from "rolldown"
 import * as Frame from "../../workbench/pages/files/Frame.ts"
+import * as Licences from "./Licences.ts"
 import { onlyUsedExports } from "./onlyUsedExports.ts"
 
 const root = join(import.meta.dirname, "../..")
 const source = (path: string) => readFileSync(join(root, path), "utf8")
 
-/** Builds the page in a folder: its `page.html` with the script `main.tsx` and the given styles. */
+/**
+ * Builds the page in a folder: its `page.html` with the script `main.tsx` and the given styles. A report is passed on as
+ * one file, so a page ends with its licences.
+ */
 const page = async (folder: string, header: string, styles: ReadonlyArray<string>): Promise<string> => {
+  const licences = Licences.make()
+  licences.add(Frame.fonts.text, ...styles.map((style) => join(root, style)))
   const { output } = await build({
     input: join(root, folder, "main.tsx"),
     platform: "browser",
-    plugins: [onlyUsedExports],
+    plugins: [onlyUsedExports, licences.plugin],
     write: false,
     tsconfig: join(root, "workbench/pages/tsconfig.json"),
     output: { format: "esm", minify: true }
@@ -26,6 +32,7 @@ const page = async (folder: string, header: string, styles: ReadonlyArray<string
     .replace("/* style */", () => [Frame.siteStyle(root), ...styles.map(source)].join("\n"))
     .replace("<!-- header -->", () => header)
     .replace("/* script */", () => output[0].code.replaceAll("</script", String.raw`<\/script`))
+    .concat(Licences.asComment(licences.text()))
 }
 
 const styles = ["node_modules/uplot/dist/uPlot.min.css", "workbench/pages/apps/report/style.css"]

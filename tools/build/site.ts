@@ -17,6 +17,7 @@ import manifest from "../../package.json" with { type: "json" }
 import { official } from "../../src/challenges/Official.ts"
 import { challenges } from "../../src/challenges/registry.ts"
 import * as NodeRun from "../../workbench/pages/apps/workshop/NodeRun.ts"
+import * as Licences from "./Licences.ts"
 import { onlyUsedExports } from "./onlyUsedExports.ts"
 import { reportHtml } from "./report.ts"
 import { planOf } from "../../workbench/plan/ScenarioPlan.ts"
@@ -35,9 +36,12 @@ const write = (file: string, text: string) => {
   mkdirSync(dirname(join(out, file)), { recursive: true })
   writeFileSync(
     join(out, file),
-    text.replace('<link rel="icon" href="data:," />', () => identity(text))
+    text.replace('<link rel="icon" href="data:," />', () => identity(text) + licenceLink(file))
   )
 }
+
+const licenceLink = (page: string): string =>
+  `<link rel="license" href="${posix.relative(posix.dirname(page), Licences.fileName)}" />`
 
 /** The address at which the site is published. Without it, pages that link to the site show no preview. */
 const address = process.env["SITE_URL"]?.replace(/\/$/, "")
@@ -59,12 +63,14 @@ const identity = (page: string): string => {
 const sharedStyle = (page = "", file = "site.css"): string =>
   `@import url("${posix.relative(posix.dirname(page), file)}");`
 
+const licences = Licences.make()
+
 /** Bundles a module into one script without imports. */
 const bundle = async (input: string, format: "esm" | "iife"): Promise<string> => {
   const { output } = await build({
     input: join(root, "workbench", input),
     platform: "browser",
-    plugins: [onlyUsedExports],
+    plugins: [onlyUsedExports, licences.plugin],
     write: false,
     tsconfig: join(root, "workbench/pages/tsconfig.json"),
     // Effect's `ConfigProvider` reads `import.meta.env`, which only a module has.
@@ -237,17 +243,14 @@ const stories = async () => {
   return { lost: await tell("flood"), repaired: await tell("gossip"), repair }
 }
 
-const landing = async () =>
-  write(
-    "index.html",
-    fill(source("workbench/pages/apps/landing/page.html"), {
-      "/* style */": [sharedStyle(), source("workbench/pages/apps/landing/landing.css")].join("\n"),
-      "<!-- header -->": header("index.html"),
-      "<!-- route -->": Frame.route(),
-      "/* stories */": JSON.stringify(await stories()),
-      "/* script */": await bundle("pages/apps/landing/main.tsx", "esm")
-    })
-  )
+const landingHtml = async (): Promise<string> =>
+  fill(source("workbench/pages/apps/landing/page.html"), {
+    "/* style */": [sharedStyle(), source("workbench/pages/apps/landing/landing.css")].join("\n"),
+    "<!-- header -->": header("index.html"),
+    "<!-- route -->": Frame.route(),
+    "/* stories */": JSON.stringify(await stories()),
+    "/* script */": await bundle("pages/apps/landing/main.tsx", "esm")
+  })
 
 const workshop = async () =>
   write(
@@ -473,6 +476,7 @@ const pictures = () => {
 
 rmSync(out, { recursive: true, force: true })
 write("site.css", [Frame.siteStyle(root), Frame.codeFont()].join("\n"))
+licences.add(Frame.fonts.text, Frame.fonts.code)
 if (!isPackaged) {
   pictures()
 }
@@ -480,5 +484,7 @@ await workshop()
 await report()
 playground()
 await documentation()
+const landing = await landingHtml()
+write(Licences.fileName, licences.text())
 // Last, because `glomers learn` takes this page as the sign of a complete site.
-await landing()
+write("index.html", landing)

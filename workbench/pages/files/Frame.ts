@@ -6,6 +6,12 @@ import { official } from "../../../src/challenges/Official.ts"
 
 const require = createRequire(import.meta.url)
 
+/** The files of the typefaces. A page that embeds one needs its licence too. */
+export const fonts = {
+  text: require.resolve("@fontsource-variable/atkinson-hyperlegible-next/files/atkinson-hyperlegible-next-latin-wght-normal.woff2"),
+  code: require.resolve("@fontsource-variable/atkinson-hyperlegible-mono/files/atkinson-hyperlegible-mono-latin-wght-normal.woff2")
+}
+
 /** A typeface, embedded in a style. */
 const font = (family: string, file: string): string => {
   const data = readFileSync(file, "base64")
@@ -15,21 +21,14 @@ const font = (family: string, file: string): string => {
 /** The style of all pages, with the typeface of their text. `root` is the folder of the project. */
 export const siteStyle = (root: string): string =>
   [
-    font(
-      "Atkinson Hyperlegible Next Variable",
-      require.resolve("@fontsource-variable/atkinson-hyperlegible-next/files/atkinson-hyperlegible-next-latin-wght-normal.woff2")
-    ),
+    font("Atkinson Hyperlegible Next Variable", fonts.text),
     ...["tokens.css", "site.css", "film.css", "steps.css"].map((file) =>
       readFileSync(join(root, "workbench/pages/views", file), "utf8")
     )
   ].join("\n")
 
 /** The typeface of code. Pages without it use the monospace font of the reader's system. */
-export const codeFont = (): string =>
-  font(
-    "Atkinson Hyperlegible Mono Variable",
-    require.resolve("@fontsource-variable/atkinson-hyperlegible-mono/files/atkinson-hyperlegible-mono-latin-wght-normal.woff2")
-  )
+export const codeFont = (): string => font("Atkinson Hyperlegible Mono Variable", fonts.code)
 
 /** The mark is the first picture of the site: four nodes know a value, and one does not. */
 const markIn = (ink: string, known: string, paper: string): string =>

@@ -86,6 +86,9 @@ say "nix build installs a glomers that runs without a PATH"
 nix build "${standIn[@]}" --out-link "$home/built" "$flake"
 PATH="" "$home/built/bin/glomers" --version
 
+say "nix build installs the licences of the bundled packages"
+grep '^effect ' "$home/built/share/doc/glomers/LICENSES.txt"
+
 say "npm's scripts run on the Node 24 of the PATH if the package node cannot start, as in nix develop on NixOS"
 cp -r "$home/glomers" "$home/nixos"
 mkdir -p "$home/nixos/node_modules/node/bin"

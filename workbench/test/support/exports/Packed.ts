@@ -13,3 +13,12 @@ export const tarball = Effect.map(
 
 /** The path of a repository with the sources. */
 export const repository = once("glomers.git", commitSources)
+
+/** The folder of the tools that inspect the package, once they are installed. */
+export const inspectors = Effect.as(
+  once("inspectors", () => run("tools/inspect", "npm", "ci", "--no-audit", "--no-fund")),
+  "tools/inspect"
+)
+
+/** The names of the packages in the licences of a bundle. */
+export const packagesIn = (licences: string): Array<string> => licences.match(/(?<=^={80}\n\n)\S+(?= \d)/gm) ?? []
