@@ -1,4 +1,4 @@
-/** `tsc` writes declarations for every module in `lib`. This deletes those that no entry of the package leads to. */
+/** `tsc` writes a declaration and its map for every module in `lib`. This deletes those that no entry leads to. */
 import { globSync, readFileSync, rmSync } from "node:fs"
 import { dirname, join, normalize } from "node:path"
 
@@ -13,4 +13,5 @@ for (const file of needed) {
 }
 for (const file of globSync("lib/**/*.d.ts").filter((each) => !needed.has(each))) {
   rmSync(file)
+  rmSync(`${file}.map`)
 }

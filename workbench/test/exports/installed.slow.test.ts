@@ -3,7 +3,9 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, FileSystem, Layer, Path } from "effect"
 import { FetchHttpClient, HttpClient } from "effect/http"
-import { globSync } from "node:fs"
+import { existsSync, globSync, readFileSync } from "node:fs"
+import { dirname, join } from "node:path"
+import { build } from "rolldown"
 import manifest from "../../../package.json" with { type: "json" }
 import { challenges } from "../../../src/challenges/registry.ts"
 import { Bundle } from "../support/cli/Bundle.ts"
@@ -58,6 +60,15 @@ class Project extends Context.Service<Project, { readonly tarball: string; reado
     })
   ).pipe(Layer.provideMerge(NodeServices.layer))
 }
+
+/** The folder of the installed package. */
+const installation = Effect.map(Project, ({ folder }) => `${folder}/node_modules/glomers`)
+
+/** The folders of tests, benchmarks and recorded runs. */
+const outsideOfProduct = /^(test|workbench\/(test|testbed|verification|bench)|docs\/maelstrom)\//
+
+/** An import or export of a file, outside a comment. */
+const relativeImport = /^(?! \*).*?(?:from |import |import\()"(\.\.?\/[^"]+)"/gm
 
 /** Makes `Process` start the installed command. */
 const installedCommand = Layer.effect(
@@ -118,10 +129,84 @@ const losing = "3b --strategy flood --loss 0.3 --time-limit 1"
 const services = Layer.provideMerge(installedCommand, Project.layer)
 
 layer(services, { excludeTestServices: true, timeout: "10 minutes" })("the installed package", (it) => {
-  it.effect("has a tarball of at most 4.5 MB", () =>
+  // The bound only catches accidents. When the package has grown by right, set it to half as much again as the tarball.
+  it.effect("has a tarball of at most 8 MB", () =>
     Effect.gen(function* () {
       const { size } = yield* (yield* FileSystem.FileSystem).stat((yield* Project).tarball)
-      assert.isAtMost(Number(size), 4_500_000)
+      assert.isAtMost(Number(size), 8_000_000)
+    })
+  )
+
+  it.effect("passes publint and are-the-types-wrong", () =>
+    Effect.gen(function* () {
+      const { tarball } = yield* Project
+      const tools = yield* Packed.inspectors
+      yield* run(tools, "node_modules/.bin/publint", tarball, "--strict")
+      // The package has no CommonJS, and Node 10's resolution ignores `exports`.
+      yield* run(tools, "node_modules/.bin/attw", tarball, "--profile", "esm-only")
+    })
+  )
+
+  it.effect("has all sources of the product, and no tests, benchmarks or recorded runs", () =>
+    Effect.gen(function* () {
+      const tracked = yield* run(".", "git", "ls-files", "src", "workbench", "test", "docs")
+      const [kept, leftOut] = [true, false].map((isKept) =>
+        tracked.split("\n").filter((file) => file !== "" && isKept !== outsideOfProduct.test(file))
+      )
+      const root = yield* installation
+      assert.isEmpty(kept!.filter((file) => !existsSync(join(root, file))))
+      assert.isEmpty(leftOut!.filter((file) => existsSync(join(root, file))))
+    })
+  )
+
+  it.effect("has every file that its sources, its modules and its declarations import", () =>
+    Effect.map(installation, (root) => {
+      // The files of a template import files that `glomers init` writes.
+      const files = globSync("{src,workbench,lib,examples}/**/*.{ts,tsx,js}", {
+        cwd: root,
+        exclude: ["**/templates/*/**"]
+      })
+      const imported = files.flatMap((file) =>
+        Array.from(readFileSync(join(root, file), "utf8").matchAll(relativeImport), ([, path]) =>
+          join(dirname(file), file.endsWith(".d.ts") ? path!.replace(/\.tsx?$/, ".d.ts") : path!)
+        )
+      )
+      assert.isAbove(imported.length, 3000)
+      assert.deepStrictEqual(
+        [...new Set(imported)].filter((file) => !existsSync(join(root, file))),
+        []
+      )
+    })
+  )
+
+  it.effect("leads from every declaration to its source", () =>
+    Effect.map(installation, (root) => {
+      const declarations = globSync(`${root}/lib/**/*.d.ts`)
+      assert.isAbove(declarations.length, 100)
+      for (const file of declarations) {
+        const [source] = JSON.parse(readFileSync(`${file}.map`, "utf8")).sources
+        assert.isTrue(existsSync(join(dirname(file), source)), file)
+      }
+    })
+  )
+
+  it.effect("has the licences of its program and of its site", () =>
+    Effect.map(installation, (root) => {
+      const packagesOf = (folder: string) => Packed.packagesIn(readFileSync(`${root}/${folder}/LICENSES.txt`, "utf8"))
+      const fonts = Object.keys(manifest.devDependencies).filter((name) => name.startsWith("@fontsource"))
+      assert.includeMembers(packagesOf("dist"), ["effect", "swagger-ui-dist"])
+      assert.includeMembers(packagesOf("dist/site"), ["effect", "preact", "@codemirror/view", "@lezer/lr", ...fonts])
+    })
+  )
+
+  it.effect("adds at most 67 kB to a bundle that imports only `Rpc`", () =>
+    Effect.gen(function* () {
+      const input = `${yield* subproject("bundle")}/main.js`
+      yield* writeProgram(input, 'import { Rpc } from "glomers"\nconsole.log(Rpc.make)')
+      const { output } = yield* Effect.promise(() =>
+        build({ input, platform: "node", write: false, output: { minify: true, codeSplitting: false } })
+      )
+      assert.isAtMost(output[0].code.length, 67_000)
     })
   )
 
@@ -153,7 +238,7 @@ it("is loaded", () => {})`
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const path = yield* Path.Path
-      const root = path.join((yield* Project).folder, "node_modules/glomers")
+      const root = yield* installation
       const pages = (yield* fileSystem.readDirectory(root, { recursive: true })).filter((name) => name.endsWith(".md"))
       const isMissing = (file: string) => Effect.map(fileSystem.exists(file), (exists) => !exists)
       assert.includeMembers(pages, ["README.md", "workbench/docs/nodes-in-typescript.md"])
@@ -296,7 +381,9 @@ it("is loaded", () => {})`
       assert.include(yield* glomers(1, `shrink ${out}/latest --out ${out}`), "smallest run")
       assert.property(JSON.parse(yield* glomers(0, `pinpoint ${out}/latest --json`)), "verdict")
       const page = yield* glomers(0, `open ${out}/latest`, withoutBrowser)
-      assert.match(yield* (yield* FileSystem.FileSystem).readFileString(page), /<script id="run"[^>]*>\s*H4sI/)
+      const html = yield* (yield* FileSystem.FileSystem).readFileString(page)
+      assert.match(html, /<script id="run"[^>]*>\s*H4sI/)
+      assert.include(Packed.packagesIn(html), "preact")
     })
   )
 

@@ -8,7 +8,6 @@ import { Context, Effect, FileSystem, Layer, Path } from "effect"
 import { delimiter, dirname } from "node:path"
 import manifest from "../../../package.json" with { type: "json" }
 import { officialChallenges } from "../../plan/Challenges.ts"
-import { once } from "../support/once.ts"
 import { ending, run, runWith } from "../support/Sources.ts"
 import * as Packed from "../support/exports/Packed.ts"
 import { copyExamples, install, newProject, versioned } from "../support/exports/Projects.ts"
@@ -33,12 +32,6 @@ class Package extends Context.Service<Package, { readonly tarball: string; reado
   ).pipe(Layer.provideMerge(NodeServices.layer))
 }
 
-/** The folder of the tools that inspect the package, once they are installed. */
-const inspectors = Effect.as(
-  once("inspectors", () => run("tools/inspect", "npm", "ci", "--no-audit", "--no-fund")),
-  "tools/inspect"
-)
-
 /** A test that fails as long as Effect has a bug that the examples show. */
 const faultOfEffect = `
 import { it } from "glomers/vitest"
@@ -49,20 +42,10 @@ it.runners("lost message", lostMessage.layer, { runners: 2, seeds: 10, timeout: 
 
 describe("the package", () => {
   layer(Package.layer, { excludeTestServices: true, timeout: "10 minutes" })((it) => {
-    it.effect("passes publint and are-the-types-wrong", () =>
-      Effect.gen(function* () {
-        const { tarball } = yield* Package
-        const tools = yield* inspectors
-        yield* run(tools, "node_modules/.bin/publint", tarball, "--strict")
-        // The package has no CommonJS, and Node 10's resolution ignores `exports`.
-        yield* run(tools, "node_modules/.bin/attw", tarball, "--profile", "esm-only")
-      })
-    )
-
     it.effect("includes API documentation", () =>
       Effect.gen(function* () {
         const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
-        const tools = yield* inspectors
+        const tools = yield* Packed.inspectors
         yield* run(
           ".",
           `${tools}/node_modules/.bin/typedoc`,
