@@ -1,6 +1,6 @@
 # Publishes the package of a tag such as v0.3.0, with a provenance statement. There is no token: the registry knows this
 # workflow as a trusted publisher. Only an existing package can have one, so the first version is published from a clone
-# before its tag is pushed. CONTRIBUTING.md has the steps.
+# before its tag is pushed, and the publisher is registered just before the second. CONTRIBUTING.md has the steps.
 name: release
 
 on:
@@ -31,8 +31,8 @@ jobs:
       - name: Check that the tag names the package's version
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - run: npm ci --no-audit --no-fund
-      # A provenance statement counts only where the package names the repository that it comes from: this one, wherever
-      # it is hosted. Git ignores that edit, or else the build would call its commit "changed".
+      # A provenance statement counts only where the package names the repository that it comes from: this one, with
+      # its present name and spelling. Git ignores that edit, or else the build would call its commit "changed".
       - run: git update-index --assume-unchanged package.json
       - run: npm pkg set repository.type=git repository.url="git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - name: Publish, unless the registry has this version
