@@ -79,7 +79,7 @@ describe("every name of the library can be imported, or is said to be internal",
   it.each([
     { page: "Use `Policy.backOff` and `Policy.within`.", found: ["Policy.backOff"] },
     { page: "Use `Json.keyOf`.", found: ["Json.keyOf"] },
-    { page: "```ts\nconst next = yield* idGenerator\n```", found: ["idGenerator"] },
+    { page: "```ts\nconst millis = startedAt(incarnation)\n```", found: ["startedAt"] },
     { page: "A `Quota` counts.\n\n`NodeLimits` is internal.", found: ["Quota"] },
     { page: "`OwnTotal` uses [`Delta`](../src/challenges/4-counter/Delta.ts).", found: ["OwnTotal"] },
     { page: "The internal `Quota` counts.", found: [] }
