@@ -21,6 +21,9 @@ const slowNode = Effect.gen(function* () {
   })
 })
 
+/** These nodes have no disk, and each says so at its start. */
+const isAboutDisk = (message: unknown) => String(message).startsWith("Raft runs without a disk")
+
 /** Three nodes of `lin-kv`, led by n0. One of them is slow, or each link is slow. */
 const start = Effect.fnUntraced(function* (slow: "n0" | "n1" | "each link", limits: Partial<Sizes> = {}) {
   const layer = linKv.layer({ hasLeases: false })
@@ -32,7 +35,7 @@ const start = Effect.fnUntraced(function* (slow: "n0" | "n1" | "each link", limi
       ...(slow === "each link" && { speed: 1_000_000 }),
       settings: Layer.merge(
         Layer.succeed(NodeLimits, makeLimits(limits)),
-        Logger.layer([Logger.make(({ message }) => void logged.push(message))])
+        Logger.layer([Logger.make(({ message }) => void (isAboutDisk(message) || logged.push(message)))])
       )
     }
   )
