@@ -72,6 +72,7 @@ export const counterexamples = [
   run("6c replicated", 5, "idle", "memory", "restart", "clockSkew"),
   run("6c replicated", 276, "steady", "memory", "restart", "clockSkew", "partition"),
   run("6c simple", 1, "steady", "memory", "restart"),
+  run("6c simple", 30120, "idle", "memory", "restart", "reorder"),
   run("6c simple", 9, "steady", "memory", "crashStop", "partition"),
   run("6c simple", 44, "steady", "memory", "crashStop", "loss"),
   run("6c simple", 2, "steady", "memory", "crashStop", "lastingPartition"),
