@@ -44,6 +44,7 @@ const facts = {
     "The second was sent before a reply to the first had arrived",
   overlap: raw`Two requests overlap on ${node}: (?<steps>step \d+ arrives before step \d+) is answered`,
   unanswered: raw`${node} never answered the (?<type>\w+) of (?<steps>step \d+)(?:, so the (?<f>\w+) that it belongs to did not succeed)?`,
+  cutOff: "The search for a smaller run was cut off, so not all of this may be needed",
   faultless: "This smallest run needs no fault",
   needed:
     "(?:The fault is needed: without it|Each fault is needed: without any one of them), this run does not fail in this way"

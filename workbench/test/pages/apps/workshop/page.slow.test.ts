@@ -101,7 +101,7 @@ describe.skipIf(browserPath === undefined)("the workshop", () => {
               ".",
               id
             )
-            assert.match(yield* textOf(page, ".question"), /\?/, id)
+            assert.match(yield* textOf(page, ".question"), /\?|^In general, /, id)
             assert.include([2, 3], yield* showWay(page), id)
             yield* run(page)
             const said = yield* textOf(page, ".reason")
