@@ -33,12 +33,13 @@ const found: Seeds = {
 
 /** With the others, these reach every limit. */
 const reaching: Seeds = {
-  "3c replicated": ["3", "18"],
+  "3c replicated": ["2", "3", "5", "18", "43"],
   "5b cas": ["2"],
   "5b leader": ["18"],
-  "5b read-replicas": ["2"],
+  "5b read-replicas": ["2", "7"],
+  "5b sharded": ["29"],
   "5c raft": ["3", "6", "14", "85", "160"],
-  "5c replicated": ["5011"],
-  "6c total-order": ["2", "5"],
+  "5c replicated": ["7", "11", "5011"],
+  "6c total-order": ["1", "2", "5"],
   "lin-kv raft": ["67", "475"]
 }
