@@ -74,7 +74,7 @@ layer(Layer.empty, { excludeTestServices: true })("glomers doc", (it) => {
     })
   )
 
-  it.effect("describes an anomaly, with what is known about it in general", () =>
+  it.effect("describes an anomaly, with the general statement about its kind", () =>
     Effect.gen(function* () {
       const { stdout } = yield* invoke(["doc", "G-single-item-realtime"])
       assert.match(
