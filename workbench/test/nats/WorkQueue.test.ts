@@ -1,10 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Duration, Effect, Fiber, Schema } from "effect"
+import { Duration, Effect, Fiber, Schema } from "effect"
 import * as WorkQueue from "../../nats/WorkQueue.ts"
 import * as NatsServer from "../../testbed/NatsServer.ts"
 
 const open = WorkQueue.open("jobs", Schema.fromJsonString(Schema.Int))
 const second = Duration.seconds(1)
+
+/** The server keeps real time. With this much, a heartbeat is still in time if a busy machine delays it by 2 s. */
+const holdTime = Duration.seconds(3)
 
 const values = <A>(taken: ReadonlyArray<WorkQueue.Taken<A>>) => taken.map(({ value }) => value)
 
@@ -36,14 +39,13 @@ describe.skipIf(!NatsServer.isInstalled)("a work queue", () => {
       yield* given!.giveBack
       const [held] = yield* take(1, second)
       assert.strictEqual(held?.times, 2)
-      // Longer than the queue would wait for a silent worker.
-      const isDone = yield* Deferred.make<void>()
-      const work = yield* Effect.forkChild(held!.working(Deferred.await(isDone)))
-      assert.deepStrictEqual(yield* take(1, second), [])
+      const work = yield* Effect.forkChild(held!.working(Effect.never))
+      // This take waits longer than the queue would wait for a silent worker.
+      assert.deepStrictEqual(yield* take(1, Duration.sum(holdTime, second)), [])
       yield* Fiber.interrupt(work)
       const [again] = yield* take(1, Duration.seconds(20))
       assert.strictEqual(again?.times, 3)
-    }).pipe(Effect.provideService(WorkQueue.HoldTime, Duration.millis(400)), Effect.provide(NatsServer.layerConnected))
+    }).pipe(Effect.provideService(WorkQueue.HoldTime, holdTime), Effect.provide(NatsServer.layerConnected))
   )
 
   it.live("survives a restart of the server, without withdrawn items", () =>
