@@ -19,6 +19,8 @@ describe.skipIf(!NatsServer.isInstalled)("a service on Raft behind three bridges
           ["bridge", "--bin", process.execPath, "--nodes", "3", "--node", node, "--", ...own],
           { env }
         )
+        // A program outlives its killed bridge for a moment, and must have ended before its data is removed.
+        yield* Effect.addFinalizer(() => Effect.andThen(started.signal("SIGKILL"), started.ending))
         const ended = Effect.flatMap(started.ending, ({ stderr }) => Effect.die(stderr))
         yield* Effect.raceFirst(started.errorOutput(/(n\d is up)/), ended)
         return started
