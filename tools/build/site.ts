@@ -212,10 +212,9 @@ const fill = (template: string, parts: { readonly [name: string]: string }): str
 
 /** The programs of the workshop by name. Challenges begin with one, and show another as a way to solve them. */
 const programs = Object.fromEntries(
-  readdirSync(join(root, "workbench/pages/apps/workshop/nodes")).map((file) => [
-    file.replace(".mjs", ""),
-    source("workbench/pages/apps/workshop/nodes", file)
-  ])
+  readdirSync(join(root, "workbench/pages/apps/workshop/nodes"))
+    .filter((file) => file !== "maelstrom.mjs")
+    .map((file) => [file.replace(".mjs", ""), source("workbench/pages/apps/workshop/nodes", file)])
 )
 
 /** What nodes import to talk to each other, as `glomers init` writes it. */

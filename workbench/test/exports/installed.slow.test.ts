@@ -161,11 +161,7 @@ layer(services, { excludeTestServices: true, timeout: "10 minutes" })("the insta
 
   it.effect("has every file that its sources, its modules and its declarations import", () =>
     Effect.map(installation, (root) => {
-      // The files of a template import files that `glomers init` writes.
-      const files = globSync("{src,workbench,lib,examples}/**/*.{ts,tsx,js}", {
-        cwd: root,
-        exclude: ["**/templates/*/**"]
-      })
+      const files = globSync("{src,workbench,lib,examples,tools}/**/*.{ts,tsx,js,mjs}", { cwd: root })
       const imported = files.flatMap((file) =>
         Array.from(readFileSync(join(root, file), "utf8").matchAll(relativeImport), ([, path]) =>
           join(dirname(file), file.endsWith(".d.ts") ? path!.replace(/\.tsx?$/, ".d.ts") : path!)
