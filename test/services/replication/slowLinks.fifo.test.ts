@@ -134,6 +134,34 @@ describe("replication on slow links", () => {
     })
   )
 
+  it.effect("stays with the peer whose snapshot is arriving, although a full message would outlast the timeout", () =>
+    Effect.gen(function* () {
+      const cluster = yield* start({ nodes: 3, sizes: { messageCharacters: 100 * length } })
+      yield* cluster.burst("n0", 100)
+      yield* pass("30 seconds")
+      yield* cluster.restart("n1")
+      yield* atRate(22, "1 second", (second) => cluster.add(second % 2 === 0 ? "n0" : "n2"))
+      yield* pass("3 seconds")
+      assert.strictEqual(yield* cluster.count("n1"), 122)
+      const parts = cluster.sent.filter(({ body }) => body.type === "snapshot of set_ok")
+      assert.isBelow(charactersOf(parts), 103 * length)
+    })
+  )
+
+  it.effect("fetches a snapshot of 256 parts over a fast and distant link in a few round trips", () =>
+    Effect.gen(function* () {
+      const cluster = yield* start({ speed: Infinity, latency: "100 millis", sizes: { retainedItems: 4 } })
+      yield* cluster.isolate("n1")
+      yield* cluster.burst("n0", 512)
+      yield* pass("1 second")
+      yield* cluster.heal
+      yield* cluster.restart("n1")
+      // Eight parts in each round trip would take more than six seconds.
+      yield* pass("2500 millis")
+      assert.strictEqual(yield* cluster.count("n1"), 512)
+    })
+  )
+
   it.effect("keeps the items that are appended during a snapshot, so that no second snapshot is needed", () =>
     Effect.gen(function* () {
       const cluster = yield* start({ sizes: { retainedItems: 4, earlyItems: 4 } })

@@ -1,8 +1,8 @@
 /**
  * Transfers the application's state to a node that lacks items which its peers have dropped. The state is sent as a
- * snapshot, in parts of bounded size. A transfer goes on for as long as parts arrive, however slow the link is.
+ * snapshot, in short parts. A transfer goes on for as long as parts arrive, however slow the link is.
  */
-import { Array, Duration, Effect, FiberHandle, Ref, Schema } from "effect"
+import { Array, Duration, Effect, FiberHandle, Ref, Schema, Semaphore } from "effect"
 import { estimateLength } from "../../../protocol/JsonText.ts"
 import type { NodeId } from "../../../protocol/NodeId.ts"
 import * as Rpc from "../../../protocol/Rpc.ts"
@@ -46,6 +46,15 @@ const fetchPart = (name: string) =>
     }
   })
 
+/** The maximum characters in a part. Only a whole part shows progress, so it must cross a slow link within a timeout. */
+const partCharacters = 64 << 10
+
+/**
+ * How many parts a fetch requests at once. Each part that arrives within `promptMillis` widens this window by one part.
+ * So the window doubles in each round trip on a fast link, and stops growing once the parts queue up on a slow link.
+ */
+const window = { first: 2, max: 256, promptMillis: 1_000 }
+
 interface Snapshot {
   readonly number: number
   readonly includes: Logs.Included
@@ -66,7 +75,7 @@ export const serve = Effect.fnUntraced(function* ({ application, dispatch, name,
     replica.logs.all.every((log) => log.start <= (includes[log.position]?.[1] ?? 0))
 
   const take = Ref.modify(state, ({ kept, taken }) => {
-    const parts = MessageBudget.partsOf(application.take(), budgetOf(replica))
+    const parts = MessageBudget.partsOf(application.take(), MessageBudget.shortened(budgetOf(replica), partCharacters))
     const snapshot: Snapshot = {
       number: taken + 1,
       includes: Logs.included(replica.logs),
@@ -143,11 +152,16 @@ export const fetcher = Effect.fnUntraced(function* ({ application, dispatch, nam
 
   const fetchParts = Effect.fn("StateTransfer.fetchSnapshot")(function* (peer: NodeId) {
     const first = yield* fetchOne(peer, { part: 0 })
-    const rest = yield* Effect.forEach(
-      Array.range(0, first.parts - 1).slice(1),
-      (part) => fetchOne(peer, { number: first.number, part }),
-      { concurrency: 8 }
-    )
+    const permits = yield* Semaphore.make(window.first)
+    const fetchNext = Effect.fnUntraced(function* (part: number) {
+      yield* permits.take(1)
+      const requestedAt = yield* Time.nowMillis
+      const reply = yield* fetchOne(peer, { number: first.number, part })
+      const isPrompt = (yield* Time.nowMillis) - requestedAt < window.promptMillis
+      yield* permits.release(isPrompt ? 2 : 1)
+      return reply
+    })
+    const rest = yield* Effect.forEach(Array.range(0, first.parts - 1).slice(1), fetchNext, { concurrency: window.max })
     if (rest.some(({ from }) => from !== first.from)) {
       return yield* new TemporarilyUnavailable({ text: "it has restarted between two parts" })
     }
