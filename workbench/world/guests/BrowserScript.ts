@@ -91,10 +91,11 @@ const environmentOf = (machine: Machine, loop: EventLoop, stdin: Source) => {
     (to: "stdout" | "stderr") =>
     (...words: ReadonlyArray<unknown>) =>
       print(to, `${words.map(inWords).join(" ")}\n`)
-  const createInterface = () => {
+  const createInterface = (options?: { readonly input?: Source }) => {
     const lines = makeSource("line")
     readsLines = true
-    stdin.on("data", splitLines(lines.push))
+    const input = options?.input ?? stdin
+    input.on("data", splitLines(lines.push))
     return lines
   }
   const crypto = randomnessOf(machine)
@@ -107,6 +108,7 @@ const environmentOf = (machine: Machine, loop: EventLoop, stdin: Source) => {
     process,
     readline: { createInterface },
     "readline/promises": { createInterface },
+    stream: { PassThrough },
     timers,
     "timers/promises": promised
   }
@@ -136,7 +138,7 @@ type Listener = (...args: Array<any>) => void
 /** The part of a readable stream that nodes use: a listener or an iterator for texts. */
 interface Source extends AsyncIterable<string> {
   on(event: string, listener: Listener): Source
-  push(text: string): void
+  readonly push: (text: string) => void
 }
 
 const makeSource = (event: string): Source => {
@@ -178,6 +180,12 @@ const makeSource = (event: string): Source => {
     }
   }
   return source
+}
+
+/** A constructor of a source that passes on the texts that are written to it. */
+function PassThrough(): Source & { write(text: string): void } {
+  const source = makeSource("data")
+  return Object.assign(source, { write: source.push })
 }
 
 /** Rewrites a module as the body of a function with `require` and `exports`. */

@@ -4,109 +4,98 @@ import { execFileSync, spawnSync } from "node:child_process"
 import { type Language, languageNames, languages } from "../../../../cli/templates/Language.ts"
 import { hasLockStep } from "../../../support/world/guests/lockstep/probes.ts"
 import { Bundle, describeProgram } from "../../../support/cli/Bundle.ts"
-import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
-import { buildRust, go, goEnvironment as env, rust } from "../../../../testbed/Toolchains.ts"
+import { addHandlers } from "../../../support/cli/commands/init/handlers.ts"
+import { asProcess, failedCases, inSimulatedTime } from "../../../support/cli/commands/init/protocolCases.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { once } from "../../../support/once.ts"
+import { go, goEnvironment as env, rust } from "../../../../testbed/Toolchains.ts"
 
 const sh = (command: string, cwd?: string) => spawnSync("sh", ["-c", command], { cwd, env, encoding: "utf8" })
+
+const run = (command: string, cwd: string) =>
+  execFileSync("sh", ["-c", command], { cwd, env, encoding: "utf8", stdio: "pipe" })
 
 /** Whether this machine has the first program of a language's command. */
 const isThere = ({ test }: Language) => sh(`command -v ${test.split(" ")[0]}`).status === 0
 
-/** A series of requests for a node on its own. */
-const inputOf = (bodies: ReadonlyArray<object>) =>
-  bodies.map((body) => JSON.stringify({ src: "c1", dest: "n1", body })).join("\n")
-const init = { type: "init", msg_id: 1, node_id: "n1", node_ids: ["n1"] }
-const echoes = Array.from({ length: 20 }, (_, index) => ({ type: "echo", msg_id: index + 2, echo: "hello" }))
+/** Whether this machine can run a language in simulated time. */
+const canSimulate = {
+  ts: true,
+  js: true,
+  python: hasLockStep,
+  go: go !== undefined,
+  rust: rust !== undefined,
+  ruby: hasLockStep,
+  java: hasLockStep
+}
 
-/** Values that JSON cannot express, in the languages in which encoding them throws an exception. */
-const unencodable = {
-  python: { value: "{1}", error: /TypeError.*set/ },
-  js: { value: "1n", error: /TypeError.*BigInt/ },
-  ruby: { value: "Float::NAN", error: /NaN/ }
+/** The folder of a built node with the handlers of the cases. It is for challenge 5b, which has the most calls. */
+const built = (name: keyof typeof languages) =>
+  once(
+    `template-${name}`,
+    Effect.fnUntraced(function* (folder) {
+      const { build }: Language = languages[name]
+      run(`node ${(yield* Bundle).executable} init 5b --lang ${name}`, folder)
+      addHandlers(name, folder)
+      // `workbench/test/exports/package.slow.test.ts` installs the packages of the node in TypeScript, and tests it.
+      if (build !== undefined && name !== "ts") {
+        run(build, folder)
+      }
+    })
+  )
+
+/** The commands of a README that run a test in simulated time, except those that install something. */
+const simulation = (name: keyof typeof languages, test: string): string => {
+  if (name === "rust") {
+    // The README builds with cargo for a target that rustup installs; the target of a distribution needs neither.
+    return `${rust!.rustc} --edition 2021 --target ${rust!.target} -o node.wasm src/main.rs\n${test} --bin node.wasm`
+  }
+  const { build, simulated }: Language = languages[name]
+  return simulated(test)
+    .filter((command) => command !== build && !command.startsWith("npm install"))
+    .join("\n")
 }
 
 describeProgram("a node of glomers init", (it) => {
-  // Nodes in TypeScript need the package itself, which `workbench/test/exports/package.slow.test.ts` installs.
-  for (const name of languageNames.filter((each) => each !== "ts")) {
+  for (const name of languageNames) {
     const language: Language = languages[name]
-    const title = `in ${name} passes its own test, and is a valid node`
-    if (!isThere(language)) {
-      it.effect.skip(`${title}: its tools are not installed`, () => Effect.void)
-      continue
-    }
-    it.effect(title, () =>
+    const hasTools = isThere(language)
+
+    it.effect.skipIf(!hasTools)(`in ${name} passes its own test, and follows the protocol as a process`, () =>
       Effect.gen(function* () {
-        const { executable } = yield* Bundle
-        const cwd = yield* temporaryDirectory
-        const run = (command: string) =>
-          execFileSync("sh", ["-c", command], { cwd, env, encoding: "utf8", stdio: "pipe" })
-        // This workload has the most calls.
-        run(`node ${executable} init 5b --lang ${name}`)
-        run(language.test)
-        run(language.build ?? "true")
-        assert.include(run(`node ${executable} test 1 --time-limit 1 --bin ${language.bin}`), "valid")
-
-        // Requests before init are refused.
-        const reply = JSON.parse(run(`echo '${inputOf([{ type: "poll", msg_id: 7 }])}' | ${language.bin}`))
-        assert.deepInclude(reply, { src: "n1", dest: "c1" })
-        assert.deepInclude(reply.body, { type: "error", code: 11, in_reply_to: 7 })
-
-        // Requests that arrive together with init are handled after it, whichever thread is quicker.
-        for (let time = 0; time < 3; time++) {
-          const replies = run(`echo '${inputOf([init, ...echoes])}' | ${language.bin}`)
-          assert.lengthOf(replies.match(/hello/g) ?? [], echoes.length)
+        const folder = yield* built(name)
+        if (name !== "ts") {
+          run(language.test, folder)
+          const test = `node ${(yield* Bundle).executable} test 1 --json --time-limit 1 --bin ${language.bin}`
+          assert.include(run(test, folder), '"valid":true')
         }
+        assert.deepStrictEqual(yield* failedCases(name, asProcess(`${folder}/${language.bin}`)), [])
       })
     )
-  }
 
-  for (const [name, { error, value }] of Object.entries(unencodable)) {
-    const language: Language = languages[name as keyof typeof unencodable]
-    it.effect.skipIf(!isThere(language))(`in ${name} answers with error 13 if its reply is not JSON`, () =>
+    it.effect.skipIf(!hasTools || !canSimulate[name])(`in ${name} follows the protocol in simulated time`, () =>
       Effect.gen(function* () {
-        const fileSystem = yield* FileSystem.FileSystem
-        const cwd = yield* temporaryDirectory
-        sh(`node ${(yield* Bundle).executable} init 2 --lang ${name}`, cwd)
-        const file = `${cwd}/${language.handlers}`
-        const code = yield* fileSystem.readFileString(file)
-        const reply = language.reply(["id", "number"])
-        yield* fileSystem.writeFileString(file, code.replace(reply, reply.replace("0", value)))
-        const { stdout } = sh(`echo '${inputOf([init, { type: "generate", msg_id: 2 }])}' | ${language.bin}`, cwd)
-        const { body } = parsed(stdout).at(-1)
-        assert.deepInclude(body, { type: "error", code: 13, in_reply_to: 2 })
-        assert.match(body.text, error)
+        const folder = yield* built(name)
+        if (name !== "ts") {
+          const test = `node ${(yield* Bundle).executable} test 1 --json`
+          assert.include(run(simulation(name, test), folder), '"valid":true')
+        }
+        const program = `${folder}/${name === "go" || name === "rust" ? "node.wasm" : language.bin}`
+        assert.deepStrictEqual(yield* failedCases(name, inSimulatedTime(program)), [])
       })
     )
   }
 
-  /** Writes a node and runs the commands of its README for simulated time, except for the build if there is another. */
-  const simulate = Effect.fnUntraced(function* (
-    lang: "go" | "java" | "js" | "python" | "rust",
-    build?: (folder: string) => void
-  ) {
-    const { executable } = yield* Bundle
-    const cwd = yield* temporaryDirectory
-    sh(`node ${executable} init 5b --lang ${lang}`, cwd)
-    build?.(cwd)
-    const commands = languages[lang].simulated(`node ${executable} test 1 --json`)
-    const line = build === undefined ? commands.join("\n") : `node ${executable} test 1 --json --bin node.wasm`
-    const { stderr, stdout } = sh(line, cwd)
-    assert.include(stdout, '"valid":true', stderr)
-  })
-
-  it.effect("in JavaScript is valid in simulated time", () => simulate("js"))
-
-  for (const lang of ["python", "java"] as const) {
-    it.effect.skipIf(!hasLockStep || !isThere(languages[lang]))(`in ${lang} is valid in simulated time`, () =>
-      simulate(lang)
-    )
-  }
-
-  it.effect.skipIf(go === undefined)("in Go is valid in simulated time, if Go is 1.21 or later", () => simulate("go"))
-
-  // Its README builds it with cargo for a target that rustup installs; the one of a distribution needs neither.
-  it.effect.skipIf(rust === undefined)("in Rust is valid in simulated time, if the WASI target is installed", () =>
-    simulate("rust", buildRust)
+  it.effect.skipIf(go === undefined)("in Go has no data race, if the race detector is available", ({ skip }) =>
+    Effect.gen(function* () {
+      const folder = yield* built("go")
+      const { bin, build } = languages.go.withRaceDetector
+      // The race detector needs a C compiler.
+      if (sh(build, folder).status !== 0) {
+        skip("go build -race does not work here")
+      }
+      assert.deepStrictEqual(yield* failedCases("go", asProcess(`${folder}/${bin}`, { GORACE: "halt_on_error=1" })), [])
+    })
   )
 
   it.effect.skipIf(go === undefined)("in Go with a missing lock is led to the race by what the tests print", () =>
@@ -142,21 +131,6 @@ describeProgram("a node of glomers init", (it) => {
       assert.notInclude(stdout, "built without")
       assert.strictEqual(status, 1)
       assert.match(sh(`go build -o node . && ${test} --bin ./node`, cwd).stdout, /built without Go's race detector/)
-    })
-  )
-
-  it.effect.skipIf(go === undefined)("in Go has no data race, if the race detector is available", ({ skip }) =>
-    Effect.gen(function* () {
-      const { executable } = yield* Bundle
-      const cwd = yield* temporaryDirectory
-      sh(`node ${executable} init 1 --lang go`, cwd)
-      // The race detector needs a C compiler.
-      if (sh("go build -race -o node .", cwd).status !== 0) {
-        skip("go build -race does not work here")
-      }
-      const { status, stderr, stdout } = sh(`echo '${inputOf([init, ...echoes])}' | ./node`, cwd)
-      assert.strictEqual(status, 0, stderr)
-      assert.lengthOf(stdout.match(/hello/g) ?? [], echoes.length)
     })
   )
 })

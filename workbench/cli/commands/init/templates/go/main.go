@@ -6,7 +6,7 @@
 //	node.Send(dest, body)           sends a message such as Body{"type": "news", "value": 7}
 //	node.Call(dest, body, timeout)  sends a request and returns the reply
 //
-// To do something in the background, start a goroutine in a handler for "init", which runs before all others.
+// A handler for "init" runs before all others. It may call a service, or start a goroutine for background work.
 package main
 
 import (

@@ -9,7 +9,7 @@
  * - `node.send(dest, body)`: sends a message such as `{ type: "news", value: 7 }`
  * - `await node.call(dest, body)`: sends a request and returns the reply
  *
- * To do something in the background, start a timer in a handler for "init", which runs before all others.
+ * A handler for "init" starts before all others. It may call a service, or start a timer for background work.
  */
 import { Node } from "./maelstrom.mjs"
 

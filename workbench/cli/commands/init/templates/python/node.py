@@ -8,7 +8,7 @@ concurrently, each in its own thread: guard shared state with a threading.Lock. 
     node.send(dest, body)   sends a message such as {"type": "news", "value": 7}
     node.call(dest, body)   sends a request and returns the reply
 
-To do something in the background, start a thread with daemon=True in a handler for "init", which runs first.
+A handler for "init" runs before all others. It may call a service, or start a background thread with daemon=True.
 """
 
 from maelstrom import Node
