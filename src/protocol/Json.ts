@@ -17,23 +17,26 @@ const nested = (levels: number) =>
     })
   ) as unknown as Schema.Codec<Schema.Json>
 
-const isJson = (value: unknown, levels: number): boolean => {
+/** Whether a value is JSON that its text gives back unchanged. That excludes -0, which is written as 0. */
+export const isExactJson = (value: unknown): value is Schema.Json => isJson(value, maxJsonDepth, true)
+
+const isJson = (value: unknown, levels: number, isExact = false): boolean => {
   switch (typeof value) {
     case "string":
     case "boolean":
       return true
     case "number":
-      return Number.isFinite(value)
+      return Number.isFinite(value) && !(isExact && Object.is(value, -0))
     case "object":
-      return value === null || (levels > 0 && areJson(itemsOf(value), levels - 1))
+      return value === null || (levels > 0 && areJson(itemsOf(value), levels - 1, isExact))
     default:
       return false
   }
 }
 
-const areJson = (values: ReadonlyArray<unknown>, levels: number): boolean => {
+const areJson = (values: ReadonlyArray<unknown>, levels: number, isExact = false): boolean => {
   for (const value of values) {
-    if (!isJson(value, levels)) {
+    if (!isJson(value, levels, isExact)) {
       return false
     }
   }

@@ -1,112 +1,170 @@
-/** The JSON form of an application's commands, items and snapshots, as messages and disks hold them. */
-import { Function, Schema, SchemaAST, SchemaGetter } from "effect"
-import { faultOf, isRawNumber } from "./Json.ts"
+/**
+ * The JSON form of an application's commands, items and snapshots, as messages and disks hold them.
+ *
+ * Types that JSON lacks, such as `Duration`, are encoded as in a request. An optional field that is `undefined` is left
+ * out, so it cannot be mistaken for `null`. A value is written only if it can be read back.
+ */
+import { Function, Predicate, Result, Schema } from "effect"
+import { faultOf, isExactJson, isRawNumber } from "./Json.ts"
 import { isLongerThan, isPlain } from "./JsonText.ts"
 import { maxJsonDepth } from "./Limits.ts"
 import { toJson } from "./Payload.ts"
+import * as StoredSchema from "./StoredSchema.ts"
 import { explain, renderPath } from "./Text.ts"
 
-/**
- * The codec between the values of any schema and JSON. An optional field that is `undefined` is left out, so it cannot
- * be mistaken for `null`. Types that JSON lacks, such as `Duration`, are encoded as in a request.
- *
- * A schema without such types keeps its own encoding. The encoding of requests would change the meaning of some stored
- * values: in a union of numbers and strings, it reads the string "NaN" as a number.
- */
-export const of = Function.memoize(<A>(schema: Schema.Codec<A, unknown>): Schema.Codec<A, Schema.Json> => {
-  const extras = extrasOf(SchemaAST.toEncoded(schema.ast), false, new Set())
-  if (extras.length === 0) {
-    return schema as Schema.Codec<A, Schema.Json>
+/** Converts the values of a schema. A failure is a text that names the path and the fault. */
+export interface JsonCodec<A> {
+  /** Returns a value's JSON, and the value that is read from that JSON. The writer must go on with that value. */
+  write(value: A): Result.Result<Written<A>, string>
+  /** Like `write`, for a value that the writer does not use again. It is faster if the schema is plain JSON. */
+  encode(value: A): Result.Result<Schema.Json, string>
+  /** Reads a value, and drops the fields that the schema does not know. */
+  read(json: unknown): Result.Result<A, string>
+  /** The paths of the fields that `read` has dropped from `json` when it returned `value`. */
+  unknownFields(json: unknown, value: A): ReadonlyArray<Path>
+}
+
+export interface Written<A> {
+  readonly json: Schema.Json
+  readonly value: A
+}
+
+export type Path = ReadonlyArray<string | number>
+
+/** The codec of any schema. It is memoised, so it is compiled once for all nodes of a process. */
+export const of = Function.memoize(<A>(schema: Schema.Codec<A, unknown>): JsonCodec<A> => {
+  const encode = Schema.encodeUnknownResult(StoredSchema.forWriting(schema))
+  const decode = Schema.decodeUnknownResult(StoredSchema.forReading(schema))
+  const decodeRequest = Schema.decodeUnknownResult(toJson(schema))
+  const isPlainJson = toJson(schema).ast === schema.ast
+
+  // The schema of a request refuses the same values, and its error does not list each member of a union twice.
+  const read: JsonCodec<A>["read"] = (json) =>
+    Result.orElse(decode(json), () => Result.mapError(decodeRequest(json), explain))
+
+  const readBack = (original: A, encoded: unknown): Result.Result<Written<A>, string> =>
+    Result.flatMap(asJson(encoded), (json) =>
+      Result.flatMap(read(json), (value) => {
+        const path = isPlainJson ? undefined : changedPart(original, value)
+        return path === undefined
+          ? Result.succeed({ json, value })
+          : Result.fail(at(path, "Its JSON would be read back as another type"))
+      })
+    )
+
+  return {
+    read,
+    write: (value) => Result.flatMap(Result.mapError(encode(value), explain), (encoded) => readBack(value, encoded)),
+    encode: (value) =>
+      Result.flatMap(Result.mapError(encode(value), explain), (encoded) =>
+        isPlainJson && isExactJson(encoded)
+          ? Result.succeed(encoded)
+          : Result.map(readBack(value, encoded), ({ json }) => json)
+      ),
+    unknownFields: (json, value) => {
+      // Most values contain their JSON unchanged, and that is much cheaper to check than to decode them again.
+      if (contains(value, json) || Result.isSuccess(decode(json, { onExcessProperty: "error" }))) {
+        return []
+      }
+      // The errors of a union also name the fields of its other members, so the paths come from a comparison instead.
+      const paths = missingParts(Result.getOrUndefined(encode(value)), json)
+      return paths.length > 0 ? paths : [[]]
+    }
   }
-  if (extras.includes("undefined value")) {
-    return toJson(schema)
-  }
-  const json: Schema.Codec<unknown, any> = extras.includes("other type") ? toJson(Schema.toEncoded(schema)) : Schema.Any
-  const omitting = { decode: SchemaGetter.passthrough(), encode: SchemaGetter.transform(omitUndefined) }
-  return json.pipe(Schema.decodeTo(schema, omitting))
 })
 
-/** Returns the function that encodes a snapshot of the log called `name`. It throws if an element does not fit. */
-export const snapshotEncoder =
-  <A>(name: string, element: Schema.Codec<A, unknown>) =>
-  (elements: ReadonlyArray<A>): ReadonlyArray<Schema.Json> => {
-    const subject = `the snapshot of "${name}"`
-    const encoded = naming(subject, () => Schema.encodeSync(listOf(element))(elements))
-    const fault = faultOf(encoded, maxJsonDepth)
-    if (fault !== undefined && fault !== false) {
-      throw misfit(subject, `${renderPath(fault.path)}: ${fault.issue}`)
-    }
-    return encoded
+/** Returns the JSON that a peer would parse. A value that contains itself counts as too deep. */
+const asJson = (encoded: unknown): Result.Result<Schema.Json, string> => {
+  if (isExactJson(encoded)) {
+    return Result.succeed(encoded)
   }
-
-/** The codec of a list of elements. It is memoised, so it is compiled once for all nodes of a process. */
-export const listOf = Function.memoize(
-  <A>(element: Schema.Codec<A, unknown>): Schema.Codec<ReadonlyArray<A>, ReadonlyArray<Schema.Json>> =>
-    Schema.Array(of(element))
-)
-
-/** Runs `encode`. If it throws the error of a schema, throws an error that names `subject`, the path and the fault. */
-export const naming = <A>(subject: string, encode: () => A): A => {
-  try {
-    return encode()
-  } catch (error) {
-    throw Schema.isSchemaError(error) ? misfit(subject, explain(error)) : error
+  const json = isLongerThan(encoded, Number.MAX_SAFE_INTEGER) ? encoded : asParsed(encoded)
+  const fault = faultOf(json, maxJsonDepth)
+  if (fault === undefined) {
+    return Result.succeed(json as Schema.Json)
   }
+  return Result.fail(fault ? at(fault.path, fault.issue) : `Expected JSON value of at most ${maxJsonDepth} levels`)
 }
 
-const misfit = (subject: string, reason: string): Error => new Error(`${subject} does not fit its schema: ${reason}`)
-
-/** A part of a schema that is not JSON. Unlike an `undefined field`, an `undefined value` cannot be left out. */
-type Extra = "undefined field" | "undefined value" | "other type"
-
-/** The parts of an encoded schema that are not JSON. `seen` has the recursive schemas that were visited. */
-const extrasOf = (ast: SchemaAST.AST, isOptionalField: boolean, seen: Set<SchemaAST.AST>): ReadonlyArray<Extra> => {
-  switch (ast._tag) {
-    case "Number":
-      return []
-    case "Any":
-      return ast.checks === undefined ? ["undefined field"] : []
-    case "Undefined":
-      return [isOptionalField ? "undefined field" : "undefined value"]
-    case "Void":
-      return ["undefined value"]
-    case "Union":
-      return ast.types.flatMap((type) => extrasOf(type, isOptionalField, seen))
-    case "Arrays":
-      return [...ast.elements, ...ast.rest].flatMap((type) => extrasOf(type, false, seen))
-    case "Objects":
-      return [
-        ...ast.propertySignatures.flatMap(({ type }) => extrasOf(type, SchemaAST.isOptional(type), seen)),
-        ...ast.indexSignatures.flatMap(({ type }) => extrasOf(type, false, seen))
-      ]
-    case "Suspend":
-      return seen.has(ast) ? [] : extrasOf(ast.thunk(), isOptionalField, seen.add(ast))
-    default:
-      return Schema.toCodecJson(Schema.make(ast)).ast === ast ? [] : ["other type"]
-  }
-}
-
-/** Leaves out the fields that are `undefined`. A value that contains itself is returned as it is, and refused later. */
-const omitUndefined = (value: unknown): unknown =>
-  isLongerThan(value, Number.MAX_SAFE_INTEGER) ? value : definedParts(value)
-
-/** This uses loops, because recursion through `map` would overflow the stack before it reaches `maxJsonDepth`. */
-const definedParts = (value: unknown): unknown => {
+/** Leaves out the fields that are `undefined`, and turns -0 into 0. With `map`, deep values would overflow the stack. */
+const asParsed = (value: unknown): unknown => {
   if (Array.isArray(value)) {
     const items: Array<unknown> = []
     for (const item of value) {
-      items.push(definedParts(item))
+      items.push(asParsed(item))
     }
     return items
   }
-  if (typeof value !== "object" || value === null || !isPlain(value) || isRawNumber(value)) {
-    return value
+  if (!isContainer(value) || !isPlain(value) || isRawNumber(value)) {
+    return typeof value === "number" ? value + 0 : value
   }
   const fields: Array<[string, unknown]> = []
   for (const key of Object.keys(value)) {
     if (value[key] !== undefined) {
-      fields.push([key, definedParts(value[key])])
+      fields.push([key, asParsed(value[key])])
     }
   }
   return Object.fromEntries(fields)
 }
+
+/**
+ * The path to a part of a value that was read back as another type, such as the string "1" in a union of bigints and
+ * strings. Other differences are intended by the schema, such as a trimmed string or a field that it does not declare.
+ */
+const changedPart = (written: unknown, read: unknown, seen = new Set<unknown>()): Path | undefined => {
+  if (written === read || !isContainer(written) || !isContainer(read)) {
+    const isAbsent = written === undefined || read === undefined
+    const isChanged = isAbsent ? written === null || read === null : kindOf(written) !== kindOf(read)
+    return isChanged ? [] : undefined
+  }
+  if (seen.has(read)) {
+    return undefined
+  }
+  seen.add(read)
+  const [before, after] = [contentsOf(written), contentsOf(read)]
+  for (const key of keysOf(before)) {
+    const path = Object.hasOwn(after, key) ? changedPart(before[key], after[key], seen) : undefined
+    if (path !== undefined) {
+      return [key, ...path]
+    }
+  }
+  return undefined
+}
+
+/** Whether `value` has every part of `json`, unchanged and at the same path. */
+const contains = (value: unknown, json: unknown): boolean => {
+  if (value === json || !isContainer(value) || !isContainer(json)) {
+    return value === json
+  }
+  for (const key of keysOf(json)) {
+    if (!contains(value[key], json[key])) {
+      return false
+    }
+  }
+  return true
+}
+
+/** The paths of the fields that `json` has, and `known` lacks. */
+const missingParts = (known: unknown, json: unknown, path: Path = []): ReadonlyArray<Path> =>
+  known !== json && isContainer(known) && isContainer(json)
+    ? [...keysOf(json)].flatMap((key) =>
+        Object.hasOwn(known, key) ? missingParts(known[key], json[key], [...path, key]) : [[...path, key]]
+      )
+    : []
+
+type Container = Readonly<Record<string | number, unknown>>
+
+const isContainer = (value: unknown): value is Container => typeof value === "object" && value !== null
+
+const keysOf = (value: Container): Iterable<string | number> =>
+  Array.isArray(value) ? value.keys() : Object.keys(value)
+
+/** The entries of a collection, such as a `HashMap`, or else the object itself. An `Option` yields only itself. */
+const contentsOf = (value: Container): Container => {
+  const entries = Predicate.isIterable(value) && !Array.isArray(value) ? Array.from(value) : [value]
+  return entries[0] === value ? value : (entries as unknown as Container)
+}
+
+const kindOf = (value: unknown): string => (value === null ? "null" : typeof value)
+
+const at = (path: Path, issue: string): string => (path.length === 0 ? issue : `${renderPath(path)}: ${issue}`)

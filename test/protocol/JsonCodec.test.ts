@@ -1,11 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Effect, HashMap, Layer, Option, Schema } from "effect"
+import { Duration, Effect, HashMap, Layer, Option, Result, Schema } from "effect"
 import { Rpc, Rpcs, TestNode } from "../../src/index.ts"
 import { parseJson } from "../../src/protocol/Json.ts"
 import * as JsonCodec from "../../src/protocol/JsonCodec.ts"
 import { maxJsonDepth } from "../../src/protocol/Limits.ts"
 import { Json } from "../../src/protocol.ts"
 import { Raft } from "../../src/raft.ts"
+import * as FoldCodec from "../../src/services/shared/FoldCodec.ts"
 import { Flush, Replicated, Topology } from "../../src/replication.ts"
 
 class Job extends Schema.Class<Job>("Job")({ id: Schema.Int, note: Schema.optional(Schema.String) }) {}
@@ -17,6 +18,8 @@ const Timed: Schema.Codec<any, any> = Schema.Struct({
   next: Schema.NullOr(Schema.suspend(() => Timed)),
   at: Schema.Date
 })
+const treeOf = (value: Schema.Codec<any, any>): Schema.Codec<any, any> =>
+  Schema.Struct({ value, children: Schema.Array(Schema.suspend(() => treeOf(value))) })
 const lease = Duration.seconds(5)
 
 /** A schema, a value, and what is read back if that is not the value itself. */
@@ -31,6 +34,16 @@ const cases: ReadonlyArray<readonly [string, Schema.Codec<any, any>, unknown, un
   ["a class", Job, new Job({ id: 1, note: undefined }), new Job({ id: 1 })],
   ["a recursive schema", Tree, { children: [{ ttl: undefined, children: [] }] }, { children: [{ children: [] }] }],
   ["any value", Schema.Any, { a: [{ b: undefined }] }, { a: [{}] }],
+  ["numbers that JSON lacks", Schema.Array(Schema.Number), [Infinity, -Infinity, Number.NaN]],
+  ["a negative zero", Schema.Array(Schema.Finite), [-0], [0]],
+  ["a record with numbers as keys", Schema.Record(Schema.Int, Schema.Number), { 1: Infinity }],
+  ["a generic recursive schema", treeOf(Schema.Int), { value: 1, children: [{ value: 2, children: [] }] }],
+  [
+    "an optional field that may be null, beside a required field that may be undefined",
+    Schema.Struct({ note, a: Schema.UndefinedOr(Schema.Int) }),
+    { note: undefined, a: 1 },
+    { a: 1 }
+  ],
   ["a duration", Schema.Duration, lease],
   [
     "a duration beside an optional field",
@@ -59,17 +72,19 @@ const Put = Rpcs.make(Rpc.make("put"))
 
 /** A state that is the last value put, with a function that puts a value. */
 const states = {
-  Raft: (schema: Schema.Codec<any, any>) =>
+  Raft: (fold: ReturnType<typeof last>) =>
     Effect.map(
-      Raft.replicate({ ...last(schema), name: "x", command: schema, apply: (_, value) => [{}, [value]] }),
+      Raft.replicate({ ...fold, name: "x", command: fold.item, apply: (_, value) => [{}, [value]] }),
       ({ get, submit }) => ({ get, put: submit })
     ),
-  replication: (schema: Schema.Codec<any, any>) =>
-    Effect.map(Replicated.gossip("x", { ...last(schema), merge: (_, values) => values }), ofFolded),
-  "state on the disk": (schema: Schema.Codec<any, any>) => Effect.map(Replicated.local("x", last(schema)), ofFolded)
+  replication: (fold: ReturnType<typeof last>) =>
+    Effect.map(Replicated.gossip("x", { ...fold, merge: (_, values) => values }), ofFolded),
+  "state on the disk": (fold: ReturnType<typeof last>) => Effect.map(Replicated.local("x", fold), ofFolded)
 }
 
 const same = (values: ReadonlyArray<unknown>) => values
+
+const dated = (values: ReadonlyArray<unknown>) => [...values, new Date(0)]
 
 const last = (schema: Schema.Codec<any, any>) => {
   const apply = (_: unknown, value: unknown) => same([value])
@@ -82,9 +97,9 @@ const ofFolded = ({ get, modify }: Replicated.Replicated<ReadonlyArray<unknown>,
 })
 
 describe.each(Object.entries(states))("%s", (_, make) => {
-  const start = Effect.fnUntraced(function* (schema: Schema.Codec<any, any>, value: unknown) {
+  const start = Effect.fnUntraced(function* (schema: Schema.Codec<any, any>, value: unknown, changes = {}) {
     const gets: Array<Effect.Effect<ReadonlyArray<unknown>, unknown>> = []
-    const handlers = Effect.map(make(schema), ({ get, put }) => {
+    const handlers = Effect.map(make({ ...last(schema), ...changes }), ({ get, put }) => {
       gets.push(get)
       return { put: () => put(value) }
     })
@@ -102,9 +117,19 @@ describe.each(Object.entries(states))("%s", (_, make) => {
       for (const count of [1, 12]) {
         const { get, node } = yield* start(schema, value)
         yield* Effect.replicateEffect(node.call(Put.put, {}), count)
+        assert.deepStrictEqual(yield* get, [expected])
         yield* node.restart
         assert.deepStrictEqual(yield* get, [expected])
       }
+    })
+  )
+
+  it.effect("keeps its log while its state fits its schema but not JSON", () =>
+    Effect.gen(function* () {
+      const { get, node } = yield* start(Schema.Any, 7, { snapshot: dated, compact: dated })
+      yield* Effect.replicateEffect(node.call(Put.put, {}), 30)
+      yield* node.restart
+      assert.deepStrictEqual(yield* get, [7])
     })
   )
 
@@ -113,8 +138,11 @@ describe.each(Object.entries(states))("%s", (_, make) => {
 
   it.effect.each([
     ["a[1]: Expected an integer", Schema.Array(Schema.Int), [1, 1.5]],
-    ["a.b: Expected JSON, got NaN", Schema.Struct({ b: Schema.Number }), { b: Number.NaN }],
-    ["a: Expected finite numbers", Schema.Number, Infinity],
+    ["a.b: Expected JSON, got NaN", Schema.Any, { b: Number.NaN }],
+    ["a: Expected a finite number", Schema.Finite, Infinity],
+    ["a: Missing key", Schema.Any, undefined],
+    ["a: Its JSON would be read back as another type", Schema.Union([Schema.Number, Schema.String]), Infinity],
+    ["a: Its JSON would be read back as another type", Schema.Union([Schema.BigInt, Schema.String]), "1"],
     ["a.b[0]: Expected JSON, got undefined", Json, { b: [undefined] }],
     ["a.b: Expected JSON, got an instance of Date", Schema.Any, { b: new Date(0) }],
     ["a: Expected JSON, got a bigint", Schema.Any, 1n],
@@ -133,19 +161,27 @@ describe("JsonCodec", () => {
   it("writes JSON that the schema itself reads, as a node of an earlier release does", () => {
     const schema = Schema.Struct({ ttl, note, a: Schema.Number, b: Json })
     const value = { a: 1, b: parseJson('{"__proto__":[12345678901234567891]}') as Schema.Json }
-    const json = Schema.encodeSync(JsonCodec.of(schema))({ ...value, ttl: undefined, note: undefined })
+    const json = Result.getOrThrow(JsonCodec.of(schema).encode({ ...value, ttl: undefined, note: undefined }))
     assert.strictEqual(JSON.stringify(json), JSON.stringify(value))
     assert.deepStrictEqual(Schema.decodeUnknownSync(schema)(json), value)
   })
 
   it("encodes the deepest value", () => {
     const deep = Array.from({ length: maxJsonDepth }).reduce((inner) => ({ inner }), 0)
-    assert.isTrue(Schema.is(Json)(Schema.encodeSync(JsonCodec.of(Schema.Any))(deep)))
+    assert.isTrue(Schema.is(Json)(Result.getOrThrow(JsonCodec.of(Schema.Any).write(deep)).json))
   })
 
-  it("names a snapshot with an element that JSON would change", () => {
-    const encode = JsonCodec.snapshotEncoder("x", Schema.Struct({ a: Schema.Number }))
-    const message = 'the snapshot of "x" does not fit its schema: [1].a: Expected JSON, got NaN'
-    assert.throws(() => encode([{ a: 1 }, { a: Number.NaN }]), message)
+  it("names a snapshot with an element that does not fit, or that JSON cannot hold", () => {
+    const { encode } = FoldCodec.ofSnapshots("the snapshot", Schema.Struct({ a: Schema.Int, b: Schema.Any }), {})
+    assert.throws(() => encode([{ a: 0.5, b: 1 }]), "the snapshot does not fit its schema: [0].a: Expected an integer")
+    assert.include(Result.merge(encode([{ a: 1, b: Number.NaN }])), "[0].b: Expected JSON, got NaN")
+  })
+
+  it("finds the unknown fields of a value, and not those of other members of its union", () => {
+    const codec = JsonCodec.of(
+      Schema.Union([Schema.Struct({ a: Schema.Int }), Schema.Struct({ b: Schema.Option(Job) })])
+    )
+    const json = { b: { _tag: "Some", value: { id: 1, c: 2 } }, d: 3 }
+    assert.deepStrictEqual(codec.unknownFields(json, Result.getOrThrow(codec.read(json))), [["b", "value", "c"], ["d"]])
   })
 })

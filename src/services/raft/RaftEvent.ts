@@ -38,7 +38,7 @@ export type Action =
   | { readonly _tag: "Apply"; readonly command: Schema.Json; readonly number: number | undefined }
   /** Replaces the application's state with the state in a snapshot. */
   | { readonly _tag: "Restore"; readonly elements: ReadonlyArray<Schema.Json> }
-  /** Requests the application's current state, as the event `SnapshotTaken`, before any other event. */
+  /** Requests the application's current state, as the event `SnapshotTaken` before any other event, or not at all. */
   | { readonly _tag: "TakeSnapshot" }
   /** Fails the command with this number, which a client of this node has submitted. */
   | { readonly _tag: "Fail"; readonly number: number; readonly reason: Failure }

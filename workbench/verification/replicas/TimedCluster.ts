@@ -2,7 +2,7 @@
  * Replicas as bare steps, with their real schedules in simulated time. There are no fibers and no JSON, so a minute of
  * a small cluster takes a few milliseconds. At `synced`, a node keeps its real journal on a `TimedDisk`.
  */
-import { Clock, Duration, Effect, MutableRef, Option, Random, Scope } from "effect"
+import { Clock, Duration, Effect, MutableRef, Option, Random, Result, Scope } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as RepairPolicy from "../../../src/services/replication/RepairPolicy.ts"
 import { included } from "../../../src/services/replication/replica/Logs.ts"
@@ -208,7 +208,7 @@ export const make = <State, Item>(setting: Setting<State, Item>): TimedCluster<S
         const snapshot = {
           from: steps.origin().incarnation,
           includes: included(replica.logs),
-          elements: application.take()
+          elements: Result.getOrThrow(application.take())
         }
         send(id, to, (peer) => peer.dispatch({ _tag: "Fetched", src: id, ...snapshot }))
       }

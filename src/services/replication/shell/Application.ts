@@ -1,86 +1,115 @@
 /** The application's side of a replica: translates between its typed callbacks and the JSON that the protocol moves. */
-import { Cause, Exit, Schema } from "effect"
-import { Json } from "../../../protocol/Json.ts"
-import * as JsonCodec from "../../../protocol/JsonCodec.ts"
+import { Result, Schema } from "effect"
+import type { Written } from "../../../protocol/JsonCodec.ts"
 import type { NodeId } from "../../../protocol/NodeId.ts"
-import { explain } from "../../../protocol/Text.ts"
-import type { LogName } from "../replica/Gossip.ts"
+import * as FoldCodec from "../../shared/FoldCodec.ts"
+import { type Gossip, isReadable, type LogName } from "../replica/Gossip.ts"
 import { isTombstone, type Items } from "../replica/Logs.ts"
 import type { Action } from "../replica/ReplicaEvent.ts"
 import type { Options, Origin } from "../ReplicationOptions.ts"
 
 /** The application as a replica calls it. All functions are synchronous, as they run within the protocol's steps. */
 export interface Application<A> {
+  /** Whether the application refuses the items of peers that it cannot read, instead of skipping them. */
+  readonly isStrict: boolean
   originOf(log: LogName): Origin
-  /** Encodes an item as JSON. Throws if the item does not match its schema, or if a peer could not read it. */
-  encode(item: A): Schema.Json
+  /** Encodes an item. Throws if the item does not match its schema, or if it could not be read back. */
+  write(item: A): Written<A>
+  /**
+   * Removes the items that a strict application refuses from a peer's message, with the later items of their runs. The
+   * replica then lacks them as if they were lost, and does not count them. Also returns the warnings to log.
+   */
+  screen(src: NodeId, message: Gossip): readonly [Gossip, ReadonlyArray<Action>]
   /** Hands an action's items, snapshot, or retired or settled logs to the application. Returns the warnings to log. */
   apply(action: Action): ReadonlyArray<Action>
   /** Whether the application's state can change when the view settles, that is, when all nodes agree on the logs. */
   readonly observesSettling: boolean
-  /** The elements of a snapshot of the application's state. */
-  take(): Items
-  merge(elements: Items): void
-  /** Checks the elements of a peer's snapshot, and returns the reason if they do not fit this application's schema. */
+  /** The elements of a snapshot of the application's state. Fails with a warning if JSON cannot hold them. */
+  take(): Result.Result<Items, string>
+  /** Returns the reason if this application refuses an item. */
+  refusalOfItem(item: Schema.Json): string | undefined
+  /** Returns the reason if this application refuses the elements of a snapshot. */
   refusalOf(elements: Items): string | undefined
 }
 
-export const make = <A, S>(
-  { deliver, item, name, placeholder, retire, settle, snapshots }: Options<A, S, unknown>,
-  nodeIds: ReadonlyArray<NodeId>
-): Application<A> => {
-  const encode = Schema.encodeUnknownSync(JsonCodec.of(item))
-  const decode = Schema.decodeUnknownExit(JsonCodec.of(item))
-  const element: Schema.Codec<S, unknown> = snapshots?.element ?? Schema.Never
-  const state = JsonCodec.listOf(element)
-  const encodeSnapshot = JsonCodec.snapshotEncoder(name, element)
-  const subject = `an item of "${name}"`
+export const make = <A, S>(options: Options<A, S, unknown>, nodeIds: ReadonlyArray<NodeId>): Application<A> => {
+  const { deliver, name, placeholder, retire, settle, snapshots, strict = false } = options
+  const items = FoldCodec.ofItems(`an item of "${name}"`, options.item, options)
+  const states = FoldCodec.ofSnapshots<S>(`the snapshot of "${name}"`, snapshots?.element ?? Schema.Never, options)
+  /** The peers whose refused items were logged. They send such items again and again. */
+  const reported = new Set<NodeId>()
 
   const originOf = ([index, incarnation]: LogName): Origin => ({ node: nodeIds[index]!, incarnation })
-  const merge = (elements: Items): void => snapshots?.merge(Schema.decodeUnknownSync(state)(elements))
+
+  const merge = (json: Items): ReadonlyArray<Action> => {
+    const elements = Result.getOrThrowWith(states.read(json), (reason) => new Error(reason))
+    snapshots?.merge(elements)
+    return states.warningsOf(json, elements).map((text) => warning(text))
+  }
 
   /** Items are decoded one by one, so a bad item does not keep the later items from the application. */
-  const deliverAll = ({ first, items, log }: Extract<Action, { _tag: "Deliver" }>): ReadonlyArray<Action> => {
-    const origin = originOf(log)
-    const skip = (reason: string): string => {
-      if (placeholder !== undefined) {
-        deliver(placeholder, origin)
+  const deliverAll = (action: Extract<Action, { _tag: "Deliver" }>): ReadonlyArray<Action> => {
+    const origin = originOf(action.log)
+    const skipped = `Skipped an item of ${origin.node}`
+    return action.items.flatMap((json, index) => {
+      const item = isTombstone(json, action.log, action.first + index) ? unreadable : items.read(json)
+      if (Result.isFailure(item)) {
+        if (placeholder !== undefined) {
+          deliver(placeholder, origin)
+        }
+        return [warning(strict ? skipped : `${skipped}. ${remedy}`, [item.failure, json])]
       }
-      return reason
-    }
-    const deliverOne = (json: Schema.Json): unknown => {
-      const decoded = decode(json)
-      return Exit.isSuccess(decoded) ? deliver(decoded.value, origin) : skip(explain(Cause.squash(decoded.cause)))
-    }
-    return items.flatMap((json, index): ReadonlyArray<Action> => {
-      const reason = isTombstone(json, log, first + index) ? skip("a node could not read it") : deliverOne(json)
-      return typeof reason === "string"
-        ? [{ _tag: "Log", level: "Warn", text: `Skipped an item of ${origin.node}`, details: [reason, json] }]
-        : []
+      const warnings = items.warningsOf(json, item.success).map((text) => warning(text))
+      const rejection = deliver(item.success, origin)
+      return typeof rejection === "string" ? [...warnings, warning(skipped, [rejection, json])] : warnings
     })
   }
 
+  const refusalOfItem = (json: Schema.Json) => (isReadable(json) ? items.refusalOf(json) : notJson)
+
+  const screen: Application<A>["screen"] = (src, message) => {
+    const reasons: Array<string> = []
+    const runs = message.runs.map((run): typeof run => {
+      const [log, first, all, causes] = run
+      const end = all.findIndex((json) => refusalOfItem(json) !== undefined)
+      if (end < 0) {
+        return run
+      }
+      reasons.push(refusalOfItem(all[end]!)!)
+      return causes ? [log, first, all.slice(0, end), causes.slice(0, end)] : [log, first, all.slice(0, end)]
+    })
+    if (reasons.length === 0 || reported.has(src)) {
+      return [{ ...message, runs }, []]
+    }
+    reported.add(src)
+    const text = `This node cannot read an item from ${src}, and stays behind it until it is upgraded: ${reasons[0]}`
+    return [{ ...message, runs }, [warning(text)]]
+  }
+
   return {
+    isStrict: strict,
     originOf,
-    encode: (item) => JsonCodec.naming(subject, () => checkJson(encode(item))),
+    write: items.writeOrThrow,
+    screen,
     apply: (action) => {
-      if (action._tag === "Merge") {
-        merge(action.elements)
-      } else if (action._tag === "Retired") {
+      if (action._tag === "Retired") {
         retire?.(originOf(action.log))
       } else if (action._tag === "Settled") {
         settle?.(action.current.map(originOf))
       }
-      return action._tag === "Deliver" ? deliverAll(action) : []
+      return action._tag === "Deliver" ? deliverAll(action) : action._tag === "Merge" ? merge(action.elements) : []
     },
     observesSettling: retire !== undefined || settle !== undefined,
-    take: () => encodeSnapshot(snapshots?.take() ?? []),
-    merge,
-    refusalOf: (elements) => {
-      const decoded = Schema.decodeUnknownExit(state)(elements)
-      return Exit.isSuccess(decoded) ? undefined : explain(Cause.squash(decoded.cause))
-    }
+    take: () => states.encode(snapshots?.take() ?? []),
+    refusalOfItem,
+    refusalOf: (elements) => (elements.every(isReadable) ? states.refusalOf(elements) : notJson)
   }
 }
 
-const checkJson = Schema.decodeUnknownSync(Json)
+const warning = (text: string, details: Items = []): Action => ({ _tag: "Log", level: "Warn", text, details })
+
+const remedy = "With `strict: true` in its fold, a node waits for its upgrade instead"
+
+const unreadable = Result.fail("a node could not read it")
+
+const notJson = "it is nested too deeply, or has a number that this version of Node cannot read"

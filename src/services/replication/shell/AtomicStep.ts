@@ -5,12 +5,13 @@
  *
  * If one of the three throws, the state may be inconsistent. No further step is then taken, and each returns `Stop`.
  */
-import { Option, type Schema } from "effect"
+import { Option } from "effect"
+import type { Written } from "../../../protocol/JsonCodec.ts"
 import { ownLog } from "../replica/Common.ts"
 import { nameOf } from "../replica/Logs.ts"
 import * as Push from "../replica/Push.ts"
 import * as Replica from "../replica/Replica.ts"
-import type { Action as ReplicaAction, Event } from "../replica/ReplicaEvent.ts"
+import type { Action as ReplicaAction, Event, Of } from "../replica/ReplicaEvent.ts"
 import type { Options, Origin } from "../ReplicationOptions.ts"
 import type { Application } from "./Application.ts"
 import type { ReplicaJournal } from "./ReplicaJournal.ts"
@@ -59,14 +60,15 @@ export const make = <A>(
     return warnings.length === 0 ? actions : [...actions, ...warnings]
   }
 
-  const append = (item: A, json: Schema.Json, isFlushing: boolean): Actions => {
-    appended?.(item, origin())
+  /** The application receives its item as it is read back, so that it applies the same item as its peers. */
+  const append = ({ json, value }: Written<A>, isFlushing: boolean): Actions => {
+    appended?.(value, origin())
     return advance({ _tag: "Appended", item: json, isFlushing })
   }
 
   /** Whether a flush needs an `atFlush` item: if the application wants one, or to carry a changed view to all nodes. */
   const wantsItem = () => Push.hasNewView(replica) || atFlush?.isWanted(origin())
-  const appendAtFlush = (item: A) => append(item, application.encode(item), true)
+  const appendAtFlush = (item: A) => append(application.write(item), true)
 
   const handle = (event: Event): Actions =>
     guarded(() => {
@@ -81,9 +83,15 @@ export const make = <A>(
       ]
     })
 
+  const handleScreened = (event: Of<"Received">): Actions =>
+    guarded(() => {
+      const [message, warnings] = application.screen(event.src, event.message)
+      return [...warnings, ...handle({ ...event, message })]
+    })
+
   return {
     origin,
-    handle,
+    handle: (event) => (application.isStrict && event._tag === "Received" ? handleScreened(event) : handle(event)),
     stopped: () => stop,
 
     start: () => {
@@ -92,8 +100,7 @@ export const make = <A>(
         return handle({ _tag: "Started", includes: [], runs: [] })
       }
       const { elements, ...logs } = recovered
-      application.merge(elements)
-      return handle({ _tag: "Started", ...logs })
+      return [...application.apply({ _tag: "Merge", elements }), ...handle({ _tag: "Started", ...logs })]
     },
 
     appendIf: (decide) => {
@@ -101,8 +108,8 @@ export const make = <A>(
       if (Option.isNone(item)) {
         return [result, []]
       }
-      const json = application.encode(item.value)
-      return [result, guarded(() => append(item.value, json, false))]
+      const written = application.write(item.value)
+      return [result, guarded(() => append(written, false))]
     }
   }
 }

@@ -1,5 +1,5 @@
 /** Keeps a replica on its node's disk: a checkpoint of the application's state, and the items that followed it. */
-import { Effect, Ref, Schema, type Scope } from "effect"
+import { Effect, Ref, Result, Schema, type Scope } from "effect"
 import { Json } from "../../../protocol/Json.ts"
 import { NodeId } from "../../../protocol/NodeId.ts"
 import { nowMillis } from "../../Time.ts"
@@ -39,20 +39,26 @@ export const none: ReplicaJournal = {
   sync: Effect.void
 }
 
-/** Opens the journal of the log called `name`, until the scope closes. */
+/**
+ * Opens the journal of the log called `name`, until the scope closes. Fails if the application refuses its checkpoint,
+ * or an item that this node wrote. A strict application refuses the items of other nodes too.
+ */
 export const open = Effect.fnUntraced(function* (
   name: string,
   replica: Common,
-  application: Pick<Application<unknown>, "observesSettling" | "originOf" | "take">
+  application: Omit<Application<unknown>, "write">
 ): Effect.fn.Return<ReplicaJournal, StorageError, Storage | Scope.Scope> {
-  const { hasSnapshots, limits, millis, nodeIds } = replica.settings
+  const { hasSnapshots, limits, millis, nodeIds, self } = replica.settings
   /** The earliest time at which a failed checkpoint may be written again. */
   const renewAt = yield* Ref.make(-Infinity)
 
   /** Replaces all entries by a checkpoint. If writing it fails, the next `sync` calls `renew`. */
   const checkpoint = (): void => {
     if (hasSnapshots) {
-      checkpointUnsafe([checkpointOf(nodeIds, replica.logs)], application.take())
+      Result.match(application.take(), {
+        onSuccess: (state) => checkpointUnsafe([checkpointOf(nodeIds, replica.logs)], state),
+        onFailure: journal.postponeUnsafe
+      })
     }
   }
 
@@ -65,7 +71,17 @@ export const open = Effect.fnUntraced(function* (
 
   const isOurs = (entry: typeof Entry.Type) =>
     "nodeIds" in entry ? entry.nodeIds.join() === nodeIds.join() : nodeIds.includes(entry.node)
-  const { checkpointUnsafe, elements, journal, recovered } = yield* Journal.open(name, Entry, isOurs, renew)
+  const refusalOf = (entry: typeof Entry.Type): string | undefined => {
+    if ("view" in entry) {
+      return application.refusalOf(entry.elements ?? [])
+    }
+    const log: LogName = [nodeIds.indexOf(entry.node), entry.incarnation]
+    return Journal.firstRefusal(application.isStrict || entry.node === self ? entry.items : [], (item, index) =>
+      Logs.isTombstone(item, log, entry.first + index) ? undefined : application.refusalOfItem(item)
+    )
+  }
+  const refusals = { records: () => refusalOf, elements: application.refusalOf }
+  const { checkpointUnsafe, elements, journal, recovered } = yield* Journal.open(name, Entry, isOurs, renew, refusals)
   const isNew = recovered.length === 0
 
   /** Whether an action changes the application's state other than by items, so only a checkpoint can record it. */

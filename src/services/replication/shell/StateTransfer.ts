@@ -2,7 +2,7 @@
  * Transfers the application's state to a node that lacks items which its peers have dropped. The state is sent as a
  * snapshot, in short parts. A transfer goes on for as long as parts arrive, however slow the link is.
  */
-import { Array, Duration, Effect, FiberHandle, Ref, Schema, Semaphore } from "effect"
+import { Array, Duration, Effect, FiberHandle, Ref, Result, Schema, Semaphore } from "effect"
 import { estimateLength } from "../../../protocol/JsonText.ts"
 import type { NodeId } from "../../../protocol/NodeId.ts"
 import * as Rpc from "../../../protocol/Rpc.ts"
@@ -23,7 +23,7 @@ import type { Application } from "./Application.ts"
 export interface Options {
   readonly name: string
   readonly replica: Common
-  readonly application: Pick<Application<unknown>, "refusalOf" | "take">
+  readonly application: Pick<Application<unknown>, "isStrict" | "refusalOf" | "take">
   /** Completes once peers may see the current state: with `outputCommit`, only when the state is on the disk. */
   readonly released: Effect.Effect<void, RpcError>
   readonly dispatch: (event: Of<"Fetched" | "SnapshotServed">) => Effect.Effect<void>
@@ -75,7 +75,8 @@ export const serve = Effect.fnUntraced(function* ({ application, dispatch, name,
     replica.logs.all.every((log) => log.start <= (includes[log.position]?.[1] ?? 0))
 
   const take = Ref.modify(state, ({ kept, taken }) => {
-    const parts = MessageBudget.partsOf(application.take(), MessageBudget.shortened(budgetOf(replica), partCharacters))
+    const elements = Result.getOrThrowWith(application.take(), (warning) => new Error(warning))
+    const parts = MessageBudget.partsOf(elements, MessageBudget.shortened(budgetOf(replica), partCharacters))
     const snapshot: Snapshot = {
       number: taken + 1,
       includes: Logs.included(replica.logs),
@@ -170,7 +171,7 @@ export const fetcher = Effect.fnUntraced(function* ({ application, dispatch, nam
 
   const fetchAndMerge = Effect.fnUntraced(function* (peer: NodeId) {
     const { elements: all, from, includes } = yield* fetchParts(peer)
-    const elements = all.filter(isReadable)
+    const elements = application.isStrict ? all : all.filter(isReadable)
     const refusal = application.refusalOf(elements)
     if (refusal !== undefined) {
       return yield* Effect.logWarning(`Dropped a snapshot of ${peer}`, refusal)

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, Logger, Schema } from "effect"
+import { Clock, Effect, Logger, Result, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as Logs from "../../../../src/services/replication/replica/Logs.ts"
@@ -48,7 +48,9 @@ const open = Effect.fnUntraced(function* (stored: ReadonlyArray<unknown>, failur
   const journal = yield* ReplicaJournal.open("log", replica, {
     originOf: ([node, incarnation]) => ({ node: nodeIds[node]!, incarnation }),
     observesSettling: false,
-    take: () => []
+    take: () => Result.succeed([]),
+    refusalOf: () => undefined,
+    refusalOfItem: () => undefined
   }).pipe(Effect.provideService(Storage, disk), Effect.provide(Logger.layer([])))
   return { journal, replica, done, appended, checkpoints }
 })

@@ -1,0 +1,118 @@
+/**
+ * The application's side of a Raft server: it holds the state, and translates between the fold and the log's JSON.
+ *
+ * The state never goes past a command or a snapshot that the schemas refuse, since a node with other schemas may have
+ * applied it. The state is then _behind_, and the node takes no snapshot, so it keeps its log for the next version of
+ * the program. Its server still votes, stores entries and leads, so the nodes that can read them stay available.
+ */
+import { Effect, Exit, Ref, Result, type Schema } from "effect"
+import { isLongerThan } from "../../protocol/JsonText.ts"
+import { maxLineLength } from "../../protocol/Limits.ts"
+import { Crash, MalformedRequest, type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
+import * as FoldCodec from "../shared/FoldCodec.ts"
+import type { CommandFold } from "./CommandFold.ts"
+
+export interface Application<State, C, A> {
+  readonly state: Ref.Ref<State>
+  /** Fails while the state is behind. */
+  readonly available: Effect.Effect<void, TemporarilyUnavailable>
+  /** Encodes a command. Refuses one that could not be read back, or is too long for a message and would block the log. */
+  encode(command: C): Effect.Effect<Schema.Json, MalformedRequest>
+  /** Applies a committed command, and returns the answer for its client. */
+  apply(command: Schema.Json): Effect.Effect<Exit.Exit<A, RpcError>>
+  restore(elements: Elements): Effect.Effect<void>
+  /** The elements of a snapshot. Undefined if the node has to keep its log for now. */
+  readonly snapshot: Effect.Effect<Elements | undefined>
+  readonly commands: Pick<FoldCodec.FoldCodec<unknown>, "refusalOf">
+  readonly snapshots: Pick<FoldCodec.FoldCodec<unknown>, "refusalOf">
+}
+
+type Elements = ReadonlyArray<Schema.Json>
+
+/** The maximum number of characters in a command's JSON text. The rest of a line is left for the message around it. */
+export const maxCommandLength: number = maxLineLength - (4 << 20)
+
+/** Starts with the initial state. A snapshot that JSON cannot hold is tried again after `retryAfter` commands. */
+export const make = Effect.fnUntraced(function* <State, C, A, S>(
+  fold: CommandFold<State, C, A, S, unknown>,
+  retryAfter: number
+): Effect.fn.Return<Application<State, C, A>> {
+  const commands = FoldCodec.ofItems(`a command of "${fold.name}"`, fold.command, fold)
+  const snapshots = FoldCodec.ofSnapshots(`the snapshot of "${fold.name}"`, fold.element, fold)
+  const state = yield* Ref.make(fold.initial)
+  /** Why the state is behind, if it is. */
+  const behind = yield* Ref.make<string | undefined>(undefined)
+  /** How many commands must be applied before a postponed snapshot is tried again. */
+  const postponed = yield* Ref.make(0)
+
+  const stayBehind = Effect.fnUntraced(function* (what: string, reason: string) {
+    const text = `this node cannot read ${what} of "${fold.name}", and stays behind until it is upgraded: ${reason}`
+    if ((yield* Ref.getAndSet(behind, text)) !== text) {
+      yield* Effect.logError(text)
+    }
+  })
+
+  const apply: Application<State, C, A>["apply"] = Effect.fnUntraced(function* (json) {
+    if ((yield* Ref.get(behind)) !== undefined) {
+      return notApplied
+    }
+    const command = commands.read(json)
+    if (Result.isFailure(command)) {
+      return yield* Effect.as(stayBehind("a command", command.failure), notApplied)
+    }
+    yield* warn(commands.warningsOf(json, command.success))
+    yield* Ref.update(postponed, (count) => Math.max(count - 1, 0))
+    return Exit.succeed(yield* Ref.modify(state, (old) => fold.apply(old, command.success)))
+  })
+
+  const restore: Application<State, C, A>["restore"] = Effect.fnUntraced(function* (json) {
+    const elements = snapshots.read(json)
+    if (Result.isFailure(elements)) {
+      return yield* stayBehind("a snapshot", elements.failure)
+    }
+    yield* warn(snapshots.warningsOf(json, elements.success))
+    yield* Ref.set(state, fold.restore(elements.success))
+    // The snapshot includes the effect of every command that this node could not read.
+    yield* Ref.set(behind, undefined)
+  })
+
+  const snapshot = Effect.gen(function* () {
+    if ((yield* Ref.get(behind)) !== undefined || (yield* Ref.get(postponed)) > 0) {
+      return undefined
+    }
+    const encoded = snapshots.encode(fold.snapshot(yield* Ref.get(state)))
+    if (Result.isFailure(encoded)) {
+      yield* Effect.andThen(Effect.logWarning(encoded.failure), Ref.set(postponed, retryAfter))
+    }
+    return Result.getOrUndefined(encoded)
+  })
+
+  return {
+    state,
+    available: Effect.flatMap(Ref.get(behind), (text) =>
+      text === undefined ? Effect.void : Effect.fail(new TemporarilyUnavailable({ text }))
+    ),
+    encode: (command) =>
+      Effect.suspend(() =>
+        commands.write(command).pipe(
+          Result.flatMap(({ json }) => (isLongerThan(json, maxCommandLength) ? tooLong : Result.succeed(json))),
+          Result.mapError((text) => new MalformedRequest({ text })),
+          Effect.fromResult
+        )
+      ),
+    apply,
+    restore,
+    snapshot,
+    commands,
+    snapshots
+  }
+})
+
+const warn = (warnings: ReadonlyArray<string>): Effect.Effect<void> =>
+  warnings.length === 0 ? Effect.void : Effect.forEach(warnings, (text) => Effect.logWarning(text), { discard: true })
+
+const tooLong = Result.fail(`Expected a command of at most ${maxCommandLength} characters`)
+
+const notApplied = Exit.fail(
+  new Crash({ text: "the command is committed, but this node is behind and cannot apply it" })
+)

@@ -1,0 +1,104 @@
+/** How a node writes and reads the commands, items or snapshots of a fold, which another version may have written. */
+import { Function, Result, Schema } from "effect"
+import * as JsonCodec from "../../protocol/JsonCodec.ts"
+import { renderPath } from "../../protocol/Text.ts"
+
+/** The option that all folds have. */
+export interface Strictness {
+  /**
+   * Whether a node refuses all data that it cannot read completely. Set it for a service whose schemas will change.
+   *
+   * By default, a node drops a field that its schema does not know, and replication skips a peer's item that does not
+   * fit. Both log a warning, and both let replicas differ for good.
+   */
+  readonly strict?: boolean
+}
+
+export interface FoldCodec<A> {
+  /** Returns the value, or the reason why this node refuses it. */
+  read(json: unknown): Result.Result<A, string>
+  /** The reason why this node refuses a value, if it does. */
+  refusalOf(json: unknown): string | undefined
+  /** The warnings about the fields that `read` has dropped from `json`. Each field is reported only once. */
+  warningsOf(json: unknown, value: A): ReadonlyArray<string>
+}
+
+/** The codec of single commands or items. */
+export interface ItemCodec<A> extends FoldCodec<A>, Pick<JsonCodec.JsonCodec<A>, "write"> {
+  /** Like `write`, but throws an error that names the log. */
+  writeOrThrow(value: A): JsonCodec.Written<A>
+}
+
+/** The codec of whole snapshots. */
+export interface SnapshotCodec<S> extends FoldCodec<ReadonlyArray<S>> {
+  /**
+   * Throws if an element does not fit its schema, which is a bug of the fold. Fails with a warning if the elements fit
+   * but JSON cannot hold them, such as a `Date` under `Schema.Any`. The node must then keep its log instead.
+   */
+  encode(elements: ReadonlyArray<S>): Result.Result<ReadonlyArray<Schema.Json>, string>
+}
+
+/** Makes the codec of commands or items. `subject` names them in messages, as in `an item of "cart"`. */
+export const ofItems = <A>(subject: string, schema: Schema.Codec<A, unknown>, options: Strictness): ItemCodec<A> => {
+  const { write } = JsonCodec.of(schema)
+  return {
+    ...make(subject, schema, options),
+    write,
+    writeOrThrow: (value) => Result.getOrThrowWith(write(value), (reason) => misfit(subject, reason))
+  }
+}
+
+/** Makes the codec of snapshots. `subject` names them in messages. */
+export const ofSnapshots = <S>(
+  subject: string,
+  element: Schema.Codec<S, unknown>,
+  options: Strictness
+): SnapshotCodec<S> => {
+  const schema = listOf(element)
+  return {
+    ...make(subject, schema, options),
+    encode: (elements) =>
+      Result.mapBoth(JsonCodec.of(schema).encode(elements), {
+        onSuccess: (json) => json as ReadonlyArray<Schema.Json>,
+        onFailure: (reason) => {
+          if (!Schema.is(schema)(elements)) {
+            throw misfit(subject, reason)
+          }
+          return `This node keeps its log, because ${subject} has a value that JSON cannot hold: ${reason}`
+        }
+      })
+  }
+}
+
+const make = <A>(subject: string, schema: Schema.Codec<A, unknown>, { strict = false }: Strictness): FoldCodec<A> => {
+  const codec = JsonCodec.of(schema)
+  /** The names of the fields that were reported. It is not a `Ref`, because values are read within a step. */
+  const reported = new Set<unknown>()
+
+  const readStrictly: FoldCodec<A>["read"] = (json) =>
+    Result.flatMap(codec.read(json), (value) => {
+      const [path] = codec.unknownFields(json, value)
+      return path === undefined ? Result.succeed(value) : Result.fail(`${nameOf(path)} is not in the schema`)
+    })
+  const read = strict ? readStrictly : codec.read
+
+  return {
+    read,
+    refusalOf: (json) => Result.getOrUndefined(Result.flip(read(json))),
+    warningsOf: (json, value) =>
+      (strict ? [] : codec.unknownFields(json, value))
+        .filter((path) => !reported.has(path.at(-1)) && reported.add(path.at(-1)))
+        .map(
+          (path) =>
+            `Dropped ${nameOf(path)} from ${subject}, because this node's schema does not know it. ` +
+            "With `strict: true` in its fold, a node refuses such data"
+        )
+  }
+}
+
+const listOf = Function.memoize(<S>(element: Schema.Codec<S, unknown>) => Schema.Array(element))
+
+/** A path is empty if the field is inside a value that has its own encoding, such as a string of JSON. */
+const nameOf = (path: JsonCodec.Path): string => (path.length === 0 ? "a field" : `the field ${renderPath(path)}`)
+
+const misfit = (subject: string, reason: string): Error => new Error(`${subject} does not fit its schema: ${reason}`)

@@ -1,0 +1,119 @@
+import { inspect } from "node:util"
+import { assert, describe, it } from "@effect/vitest"
+import { Option, Result, Schema } from "effect"
+import { Json } from "../../src/protocol/Json.ts"
+import * as JsonCodec from "../../src/protocol/JsonCodec.ts"
+import { codecOf090 } from "../support/protocol/codecOf090.ts"
+import { type Generated, generator } from "../support/protocol/generatedSchema.ts"
+
+const forAll = (check: (generated: Generated, value: unknown, label: string, other: Generated) => void) => () => {
+  const next = generator(process.env["PROPERTY_SEED"] ?? "1")
+  for (let count = 0; count < 120; count++) {
+    const [generated, other] = [next(), next(1)]
+    // The first member of a union that fits drops the fields that it does not declare. That is the schema's own meaning.
+    const asDeclared = Schema.decodeSync(Schema.toType(generated.schema))
+    for (const value of Array.from({ length: 4 }, () => asDeclared(generated.value()))) {
+      check(generated, value, `${generated.name} with ${shown(value)}`, other)
+    }
+  }
+}
+
+/** A text that is the same for equal values. A field that is `undefined` counts as a missing field. */
+const shown = (value: unknown, leaf = (part: unknown) => part): string => {
+  const parts = (part: any): unknown => {
+    if (typeof part !== "object" || part === null || part instanceof Date) {
+      return leaf(part)
+    }
+    if (Option.isOption(part)) {
+      return ["Option", ...Option.toArray(part).map(parts)]
+    }
+    const fields = () => Object.entries(part).map(([key, field]) => [key, parts(field)])
+    return Symbol.iterator in part
+      ? Array.from(part, parts)
+      : Object.fromEntries(fields().filter(([, field]) => field !== undefined))
+  }
+  return inspect(parts(value), { depth: null, sorted: true, breakLength: Infinity })
+}
+
+/** Makes a value that JSON lacks equal to its stand-in. */
+const asStandIn = (part: unknown) =>
+  typeof part === "number" && !Number.isFinite(part) ? String(part) : (part ?? undefined)
+
+const throughText = (json: unknown) => JSON.parse(JSON.stringify(json))
+
+/** The JSON that an earlier release wrote with this codec, if it could write the value and read it back. */
+const writtenBy = (codec: Schema.Codec<any, any>, value: unknown) =>
+  Schema.encodeOption(codec)(value).pipe(
+    Option.filter(Schema.is(Json)),
+    Option.filter((json) => Option.exists(Schema.decodeOption(codec)(json), (read) => shown(read) === shown(value)))
+  )
+
+const readNow = (schema: Schema.Codec<any, any>, json: unknown) =>
+  Result.map(JsonCodec.of(schema).read(json), (value) => shown(value))
+
+/** Whether 0.8.0 could have a schema: its types demanded that the encoded values are JSON. */
+const isOf080 = ({ name }: Generated) => !/BigInt|Date|Duration\b|Option|HashMap/.test(name)
+
+/** The JSON of the field called `field` in a struct, unless the struct is refused. */
+const write = (fields: Schema.Struct.Fields, value: object) =>
+  Option.map(
+    Result.getSuccess(JsonCodec.of(Schema.Struct(fields) as never).write(value)),
+    ({ json }: any) => json.field
+  )
+
+describe("JsonCodec, with generated schemas and values", () => {
+  it(
+    "reads back every value that it writes, and refuses only what JSON cannot hold or distinguish",
+    forAll(({ hasLimits, schema }, value, label) => {
+      const codec = JsonCodec.of(schema)
+      const written = codec.write(value)
+      assert.deepStrictEqual(
+        codec.encode(value),
+        Result.map(written, ({ json }) => json),
+        label
+      )
+      if (Result.isFailure(written)) {
+        return assert.isTrue(hasLimits, `${label}: ${written.failure}`)
+      }
+      const json = throughText(written.success.json)
+      assert.strictEqual(shown(written.success.value), shown(value), label)
+      assert.deepStrictEqual(readNow(schema, json), Result.succeed(shown(value)), label)
+      assert.deepStrictEqual(codec.unknownFields(json, written.success.value), [], label)
+    })
+  )
+
+  it(
+    "encodes a field in the same way, whatever the other fields are",
+    forAll(({ schema }, field, label, other) => {
+      const extra = other.value()
+      if (Option.isSome(write({ field: other.schema }, { field: extra }))) {
+        const beside = write({ field: schema, extra: other.schema }, { field, extra })
+        assert.deepStrictEqual(beside, write({ field: schema }, { field }), `${label} beside ${other.name}`)
+      }
+    })
+  )
+
+  it(
+    "reads what 0.8.0 wrote",
+    forAll((generated, value, label) => {
+      for (const json of isOf080(generated) ? Option.toArray(writtenBy(generated.schema, value)) : []) {
+        assert.deepStrictEqual(readNow(generated.schema, json), Result.succeed(shown(value)), label)
+      }
+    })
+  )
+
+  it(
+    "reads what 0.9.0 wrote, except for a stand-in that a union can take literally",
+    forAll(({ name, schema }, field, label, other) => {
+      const [whole, value] = [Schema.Struct({ field: schema, extra: other.schema }), { field, extra: other.value() }]
+      // 0.9.0 could not start with a generic recursive schema.
+      for (const json of `${name}${other.name}`.includes("Generic")
+        ? []
+        : Option.toArray(writtenBy(codecOf090(whole), value))) {
+        const read = Result.getOrThrow(JsonCodec.of(whole).read(json))
+        const leaf = /Union|UndefinedOr|NullOr|optional/.test(name + other.name) ? asStandIn : undefined
+        assert.strictEqual(shown(read, leaf), shown(value, leaf), `${label} beside ${other.name}`)
+      }
+    })
+  )
+})
