@@ -1,5 +1,5 @@
 /** Lets a test see the defects of a node, play its peers, and end the node without advancing its clock. */
-import { Cause, Context, Effect } from "effect"
+import { Cause, Context, Effect, type Schema } from "effect"
 import type { Message } from "../protocol/Message.ts"
 
 export interface TestHooks {
@@ -20,6 +20,27 @@ export const TestHooks = Context.Reference<TestHooks>("glomers/services/TestHook
 
 /** Whether a test plays the node's peers and stores, without a network between them. */
 export const HasFakePeers = Context.Reference<boolean>("glomers/services/HasFakePeers", { defaultValue: () => false })
+
+/** The state of a node's application after an entry of Raft's log. */
+export interface RaftState {
+  readonly log: string
+  readonly node: string
+  readonly index: number
+  /** Identifies the entry. A cluster that has lost its log has other entries at the same indexes. */
+  readonly entry: string
+  readonly state: unknown
+  /** Takes a snapshot of the state. Undefined if JSON cannot hold it. */
+  readonly snapshot: () => ReadonlyArray<Schema.Json> | undefined
+  /** Reads and writes another node's snapshot with this node's schema. Undefined if the schema refuses it. */
+  readonly rewrite: (elements: ReadonlyArray<Schema.Json>) => ReadonlyArray<Schema.Json> | undefined
+}
+
+export type RaftObserver = (state: RaftState) => void
+
+/** Receives the states of a node of Raft, so that a test can compare them with those of other nodes. */
+export const RaftObserver = Context.Reference<RaftObserver | undefined>("glomers/services/RaftObserver", {
+  defaultValue: () => undefined
+})
 
 /** Passes a defect to the test's hooks. An expected error, such as a timeout, is not passed on. */
 export const reportDefect = (cause: Cause.Cause<unknown>, message?: Message): Effect.Effect<void> =>

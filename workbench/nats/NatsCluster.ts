@@ -121,7 +121,8 @@ export const join = Effect.fn("Cluster.join")(
     const { revision, value: record } = found.value
     const problem = difference(candidate, record)
     if (problem !== undefined) {
-      const text = `the cluster ${cluster} ${problem}; glomers cluster remove ${cluster} deletes it with its stores`
+      const removal = `glomers cluster remove ${cluster} deletes it with its stores`
+      const text = [`the cluster ${cluster} ${problem}`, ...howToKeepData(candidate, record), removal].join("; ")
       return yield* new OtherCluster({ text })
     }
     const { build } = candidate
@@ -199,4 +200,13 @@ const difference = (candidate: Candidate, record: ClusterRecord): string | undef
   return candidate.replicas === undefined || candidate.replicas === replicas
     ? undefined
     : `is on ${replicas} of the servers, not ${candidate.replicas}, because the node that created it had no --replicas ${candidate.replicas}`
+}
+
+/** A cluster identifies a bridged program by its file's name and its challenge, so a new version has to keep both. */
+const howToKeepData = (candidate: Candidate, record: ClusterRecord): ReadonlyArray<string> => {
+  if (candidate.build !== bridgedBuild || record.build !== bridgedBuild || programOf(candidate) === programOf(record)) {
+    return []
+  }
+  const challenge = record.challenge === noChallenge ? "no challenge" : `the challenge ${record.challenge}`
+  return [`to keep its data, name the program's file ${record.strategy}, in any folder, and give bridge ${challenge}`]
 }

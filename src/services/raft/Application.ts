@@ -10,6 +10,7 @@ import { isLongerThan } from "../../protocol/JsonText.ts"
 import { maxLineLength } from "../../protocol/Limits.ts"
 import { Crash, MalformedRequest, type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
 import * as FoldCodec from "../shared/FoldCodec.ts"
+import type { RaftState } from "../TestHooks.ts"
 import type { CommandFold } from "./CommandFold.ts"
 
 export interface Application<State, C, A> {
@@ -23,6 +24,8 @@ export interface Application<State, C, A> {
   restore(elements: Elements): Effect.Effect<void>
   /** The elements of a snapshot. Undefined if the node has to keep its log for now. */
   readonly snapshot: Effect.Effect<Elements | undefined>
+  /** The state as a test sees it. Undefined while it is behind. */
+  inspectUnsafe(): Pick<RaftState, "state" | "snapshot" | "rewrite"> | undefined
   readonly commands: Pick<FoldCodec.FoldCodec<unknown>, "refusalOf">
   readonly snapshots: Pick<FoldCodec.FoldCodec<unknown>, "refusalOf">
 }
@@ -103,6 +106,14 @@ export const make = Effect.fnUntraced(function* <State, C, A, S>(
     apply,
     restore,
     snapshot,
+    inspectUnsafe: () =>
+      Ref.getUnsafe(behind) === undefined
+        ? {
+            state: Ref.getUnsafe(state),
+            snapshot: () => Result.getOrUndefined(snapshots.encode(fold.snapshot(Ref.getUnsafe(state)))),
+            rewrite: (elements) => Result.getOrUndefined(Result.flatMap(snapshots.read(elements), snapshots.encode))
+          }
+        : undefined,
     commands,
     snapshots
   }

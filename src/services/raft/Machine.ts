@@ -32,6 +32,8 @@ export interface Definition<State, Event, Action> {
   readonly step: (state: State, event: Event, now: number) => ReadonlyArray<Action>
   /** Performs an action without waiting, which would block steps. An event that it returns is handled at once. */
   readonly perform: (action: Action) => Effect.Effect<Event | void>
+  /** Runs once an event of the queue has been handled, with all of its actions. */
+  readonly onHandled?: (() => void) | undefined
 }
 
 /** Makes a machine whose queue holds `capacity` events. Closing the scope stops its timers. */
@@ -44,7 +46,7 @@ export const make = Effect.fnUntraced(function* <Event>(
   const send = (event: Event) => Effect.asVoid(Queue.offer(events, event))
 
   return {
-    run: ({ perform, state, step }) => {
+    run: ({ onHandled, perform, state, step }) => {
       const handle: (event: Event) => Effect.Effect<void> = Effect.fnUntraced(function* (event) {
         for (const action of step(state, event, yield* nowMillis)) {
           const result = yield* perform(action)
@@ -53,7 +55,8 @@ export const make = Effect.fnUntraced(function* <Event>(
           }
         }
       })
-      return Effect.forever(Effect.flatMap(Queue.take(events), handle), { disableYield: true }).pipe(
+      const next = Effect.flatMap(Queue.take(events), handle)
+      return Effect.forever(onHandled === undefined ? next : Effect.map(next, onHandled), { disableYield: true }).pipe(
         Effect.ensuring(Effect.andThen(Queue.shutdown(events), FiberMap.clear(running))),
         haltOnDefect
       )

@@ -1,8 +1,11 @@
 /** The settings that `it.cluster` and `it.simulate` give to a node's layer. */
-import { Layer } from "effect"
+import { Effect, Layer } from "effect"
+import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import { earlySnapshots, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 import { Durability, type DurabilityLevel, durabilityLevels } from "../../../src/services/storage/Storage.ts"
+import { RaftObserver } from "../../../src/services/TestHooks.ts"
 import type { Nodes } from "../../run/Simulation.ts"
+import * as Agreement from "./Agreement.ts"
 
 export interface Options {
   /** When the nodes acknowledge a write, as with `--durability`. With `synced`, they use their simulated disks. */
@@ -10,21 +13,27 @@ export interface Options {
 }
 
 /**
- * Gives a layer its `durability`, and limits with which a few dozen commands reach its snapshots. If a test measures
- * the cost of the nodes, they keep their real limits. Throws if `durability` is unknown, or is given for a program.
+ * Returns the nodes of one run. A layer gets its `durability`, limits with which a few dozen commands reach its
+ * snapshots, and the check that the replicas of Raft agree. If a test measures the cost of the nodes, they keep their
+ * real limits. Throws if `durability` is unknown, or is given for a program.
  */
-export const apply = (nodes: Nodes, { durability }: Options, { measuresCost = false } = {}): Nodes => {
+export const apply = (nodes: Nodes, { durability }: Options, { measuresCost = false } = {}): Effect.Effect<Nodes> => {
   if (durability !== undefined && !durabilityLevels.includes(durability)) {
     throw new TypeError(`durability is ${durability}, expected one of ${durabilityLevels.join(", ")}`)
   }
-  if (typeof nodes !== "function" && !("program" in nodes)) {
-    return Layer.provide(nodes, [
-      durability === undefined ? Layer.empty : Layer.succeed(Durability, durability),
-      measuresCost ? Layer.empty : Layer.succeed(NodeLimits, earlySnapshots)
-    ])
+  if (isLayer(nodes)) {
+    return Effect.sync(() =>
+      Layer.provide(nodes, [
+        durability === undefined ? Layer.empty : Layer.succeed(Durability, durability),
+        measuresCost ? Layer.empty : Layer.succeed(NodeLimits, earlySnapshots),
+        Layer.succeed(RaftObserver, Agreement.make())
+      ])
+    )
   }
   if (durability !== undefined) {
     throw new TypeError("durability requires a layer: a program decides by itself how it uses its disk")
   }
-  return nodes
+  return Effect.succeed(nodes)
 }
+
+export const isLayer = (nodes: Nodes): nodes is NodeLayer => typeof nodes !== "function" && !("program" in nodes)

@@ -62,7 +62,9 @@ export const run = Effect.fnUntraced(function* (
   const { seed } = settings
   const again = FailedTest.command(seed, context)
   const measuresCost = settings.limits !== undefined
-  const simulation = JudgedTest.run(NodeSettings.apply(nodes, { durability }, { measuresCost }), settings)
+  const simulation = Effect.flatMap(NodeSettings.apply(nodes, { durability }, { measuresCost }), (configured) =>
+    JudgedTest.run(configured, settings)
+  )
   const real = yield* RealWork.runNodes(nodes, simulation, ({ result }) => !result.valid)
   const judged = yield* real.exit.pipe(
     Effect.mapError((failed) => {

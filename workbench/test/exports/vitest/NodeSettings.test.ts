@@ -1,5 +1,5 @@
 /** A user's tests give a node a disk, and reach its snapshots with a few dozen commands. */
-import { Cause, Deferred, Effect, Layer, Option, Schema } from "effect"
+import { Cause, Deferred, Effect, Exit, Layer, Option, Schema } from "effect"
 import { Durability, Rpc, Rpcs, TestNode } from "glomers"
 import { Echo } from "glomers/protocol"
 import { Raft } from "glomers/raft"
@@ -97,7 +97,12 @@ describe.each(Object.entries(counters))(`${commands} commands of %s`, (kind, cou
     it.effect(`are kept by a right snapshot, and lost by a forgetful one, if ${name}`, (context) =>
       Effect.gen(function* () {
         assert.strictEqual(yield* story(counter(right), context), commands)
-        assert.isBelow(yield* story(counter(forgetful), context), commands)
+        if (kind === "Raft" && !name.includes("TestNode")) {
+          const exit = yield* Effect.exit(story(counter(forgetful), context))
+          assert.match(String(Exit.isFailure(exit) && Cause.squash(exit.cause)), /the replicas of "x" differ/)
+        } else {
+          assert.isBelow(yield* story(counter(forgetful), context), commands)
+        }
       })
     )
   }

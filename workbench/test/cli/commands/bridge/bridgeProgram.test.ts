@@ -45,7 +45,10 @@ describe.skipIf(!NatsServer.isInstalled)("a program behind a bridge", () => {
         ["call n1 acquire", /there is no node n1, only n0/],
         ["call n0 fail", /the lock is held \(error 22, \{"owner":"a"\}\)/],
         ["test --cluster glomers", /runs node on 1 nodes; to test it, create it with a challenge/],
-        ["bridge 1 --bin node", /runs node, and this node is 1 node/],
+        [
+          "bridge 1 --bin node",
+          /runs node, and this node is 1 node; to keep its data, name .* file node, .* no challenge/
+        ],
         ["bridge --bin node main.ts", /there is no challenge main\.ts.*; put the arguments of the program after --/]
       ] as const
       for (const [line, expected] of refusals) {

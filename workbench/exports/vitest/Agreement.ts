@@ -1,0 +1,89 @@
+/**
+ * Fails a test if two nodes of Raft reach different states by the same commands.
+ *
+ * States are compared by their snapshots, without regard to the order of any list, since a correct fold may list a set
+ * in any order. So two states that differ only in an order count as the same.
+ */
+import { Equal, Predicate, type Schema } from "effect"
+import { isList } from "../../../src/protocol/Json.ts"
+import { excerpt } from "../../../src/protocol/Text.ts"
+import type { RaftObserver, RaftState } from "../../../src/services/TestHooks.ts"
+
+/** A node's state at one position of the log. The snapshot is taken at once, in case the fold changes it in place. */
+interface Seen extends RaftState {
+  readonly elements: ReadonlyArray<Schema.Json>
+  readonly text: string
+}
+
+/** Makes the observer of one run. It throws, which stops the node and so fails the test. */
+export const make = (): RaftObserver => {
+  /** The first state that any node had at each of the latest positions. */
+  const first = new Map<string, Seen>()
+  /** By the name of a log, the distance between the indexes that are compared. It grows with the state. */
+  const strides = new Map<string, number>()
+
+  return (current) => {
+    const elements = current.index % (strides.get(current.log) ?? 1) === 0 ? attempt(current.snapshot) : undefined
+    if (elements === undefined) {
+      return
+    }
+    const seen = { ...current, elements, text: unordered(elements) }
+    strides.set(seen.log, 2 ** Math.max(0, Math.ceil(Math.log2(seen.text.length / charactersPerCommand))))
+    const position = `${seen.log} ${seen.index} ${seen.entry}`
+    const other = first.get(position)
+    if (other === undefined) {
+      first.set(position, seen)
+      first.delete(first.size > keptPositions ? first.keys().next().value! : "")
+    } else if (differ(other, seen)) {
+      throw new Error(describe(other, seen))
+    }
+  }
+}
+
+/** How many characters of snapshots are compared for each command, on average. */
+const charactersPerCommand = 2_000
+
+const keptPositions = 256
+
+/** During an upgrade, two nodes have different schemas. Their states differ only if both schemas show a difference. */
+const differ = (one: Seen, other: Seen): boolean =>
+  one.text !== other.text &&
+  !Equal.equals(one.state, other.state) &&
+  seesDifference(one, other) &&
+  seesDifference(other, one)
+
+const seesDifference = ({ rewrite, text }: Seen, other: Seen): boolean => {
+  const elements = attempt(() => rewrite(other.elements))
+  return elements !== undefined && unordered(elements) !== text
+}
+
+/** A snapshot that throws is reported when the node needs it. A test that is too short for that may have a stub. */
+const attempt = <A>(run: () => A): A | undefined => {
+  try {
+    return run()
+  } catch {
+    return undefined
+  }
+}
+
+/** The JSON text of a value, with the items of each list and the fields of each object sorted. */
+const unordered = (value: Schema.Json): string => {
+  if (!Predicate.isObjectKeyword(value)) {
+    return JSON.stringify(value)
+  }
+  const fields = () => Object.entries(value).map(([key, field]) => `${JSON.stringify(key)}:${unordered(field)}`)
+  return isList(value) ? `[${value.map(unordered).toSorted().join()}]` : `{${fields().toSorted().join()}}`
+}
+
+const describe = (one: Seen, other: Seen): string => {
+  const only = (own: Seen, { elements }: Seen) => {
+    const known = new Set(elements.map(unordered))
+    return excerpt(JSON.stringify(own.elements.filter((element) => !known.has(unordered(element)))))
+  }
+  const name = other.node === one.node ? `${other.node} after its restart` : other.node
+  return (
+    `the replicas of "${one.log}" differ after the same commands, at entry ${one.index} of the log: the snapshot of ` +
+    `${one.node} has ${only(one, other)}, and that of ${name} has ${only(other, one)}. Check that \`apply\` uses only ` +
+    "the state and the command, that `snapshot` and `restore` lose nothing, and that no node has dropped a field"
+  )
+}
