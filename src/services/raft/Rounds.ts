@@ -94,8 +94,8 @@ export const onAnnounced = (server: Server, from: NodeId): void => {
   expectSilence(server)
 }
 
-/** A leader does not step down while a long item crosses one of its links, in either direction. */
-const expectSilence = (server: Server): void => {
+/** A leader does not step down while a long item or a part of a snapshot crosses one of its links. */
+export const expectSilence = (server: Server): void => {
   if (server.role._tag === "Leader") {
     server.role.longArrivesBy = longArrivesBy(server)
   }

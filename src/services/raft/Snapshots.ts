@@ -87,6 +87,9 @@ export const checkpoint = (server: Server): void =>
 /**
  * Sends a peer parts of a snapshot: the first alone, and the rest in a window like that of entries. Returns whether it
  * sent any. The oldest unanswered part is lost if the peer has answered a later round, and only that part is resent.
+ *
+ * Heartbeats wait behind the parts, and a new term would begin the transfer again. So a leader that needs this peer for
+ * its majority keeps its role for as long as parts arrive.
  */
 export const sendParts = (server: Server, leader: Leader, peer: NodeId, progress: Progress.Progress): boolean => {
   const { settings, snapshot, term } = server
@@ -108,6 +111,9 @@ export const sendParts = (server: Server, leader: Leader, peer: NodeId, progress
 
   if (isOldestDue) {
     unanswered[0] = sendFrom(flow.received)
+    if (flow.received === 0 && unanswered[0].end < size && Rounds.isRecent(server, progress.answeredAt)) {
+      Rounds.expectSilence(server)
+    }
   }
   while (flow.received > 0 && unanswered.at(-1)!.end < size && hasRoom(server, unanswered)) {
     unanswered.push(sendFrom(unanswered.at(-1)!.end))
@@ -140,6 +146,7 @@ export const onSnapshotReceived = (
   if (received === flow.of.elements.length) {
     Progress.replicateAfter(progress, index)
   } else if (received > flow.received) {
+    Rounds.expectSilence(server)
     progress.flow = { ...flow, received, receivedIn, unanswered: flow.unanswered.filter(({ end }) => end > received) }
   } else if (received < flow.received && round > flow.receivedIn) {
     // The peer reports fewer elements than before, and not in a delayed response, so it has lost parts in a restart.

@@ -162,3 +162,28 @@ describe("a command that takes longer than an election timeout to cross a link",
     })
   )
 })
+
+describe.each([50_000, 200_000])("a follower that needs a snapshot, on links of %i characters a second", (speed) => {
+  it.effect.each(["up", "down"])("gets each part once, while the other follower is %s", (other) =>
+    Effect.gen(function* () {
+      const settings = Layer.succeed(NodeLimits, makeLimits({ raftSnapshotEntries: 100 }))
+      const options = { nodes: 3, late: ["n2"], speed, settings }
+      const cluster = yield* TestCluster.start(linKv.layer({ hasLeases: false }), options)
+      const [count, length] = [110, 15_000]
+      for (const key of Array.range(1, count)) {
+        yield* cluster.ask("n0", { type: "write", key, value: "x".repeat(length) })
+      }
+      yield* other === "down" ? cluster.crash("n1") : Effect.void
+      yield* cluster.restart("n2")
+      yield* pass(`${Math.ceil((1.2 * count * length) / speed) + 3} seconds`)
+      assert.strictEqual((yield* cluster.ask("n2", { type: "read", key: count })).type, "read_ok")
+      const parts = cluster.sent
+        .filter(({ body }) => body.type === "lin-kv InstallSnapshot")
+        .map(({ body }) => body["first"])
+      assert.deepStrictEqual(
+        parts.filter((first) => first !== 0),
+        Array.dedupe(parts).slice(1)
+      )
+    })
+  )
+})
