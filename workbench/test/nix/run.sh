@@ -10,13 +10,19 @@ root=$PWD
 home=$(cd "$(mktemp -d)" && pwd -P)
 trap 'chmod -R u+w "$home"; rm -rf "$home"' EXIT
 
+# The only files of this machine that a build sees: copies of the tools that nixpkgs' stdenv has, and their libraries.
+kit=$home/kit
+libraries=/lib/$(uname -m)-linux-gnu
+
 # Nix with a store of its own, for which it needs neither a daemon nor to be root.
 export NIX_STORE_DIR=$home/store NIX_STATE_DIR=$home/var NIX_LOG_DIR=$home/log NIX_CONF_DIR=$home/etc
 export NIX_REMOTE=local NIX_USER_CONF_FILES=/dev/null XDG_CACHE_HOME=$home/cache
 export NIX_CONFIG="
 experimental-features = nix-command flakes
 build-users-group =
-sandbox = false
+sandbox = true
+sandbox-fallback = false
+sandbox-paths = $kit /bin/sh=$kit/bin/bash $libraries=$kit/lib
 substituters =
 flake-registry =
 "
@@ -35,20 +41,32 @@ fi
 mkdir "$home/node"
 echo '{ "allowScripts": { "node": true } }' >"$home/node/package.json"
 npm install --silent --no-audit --no-fund --prefix "$home/node" "node@$version"
-node=$home/node/node_modules/node/bin/node
+
+mkdir -p "$kit"/{bin,lib,node}
+node=$kit/node/node
+cp -L "$home/node/node_modules/node/bin/node" "$node"
+cp -r "$(dirname "$(readlink -f "$(command -v npm)")")/.." "$kit/npm"
+dpkg -L bash coreutils diffutils findutils grep gzip sed tar | grep -E '^(/usr)?/bin/.' | xargs cp -Ln -t "$kit/bin" "$(command -v awk)"
+{ ldd "$kit"/bin/* "$node" 2>/dev/null || true; } | awk '$3 ~ /^\// { print $3 }' | sort -u | xargs cp -L -t "$kit/lib"
+cp -L "$libraries"/{ld-linux-*,libdl.so.2,libpthread.so.0,librt.so.1,libutil.so.1} "$kit/lib"
+# As in nixpkgs, these programs have their own loader, and a binary from npm finds none. Scripts need no patch.
+for program in "$kit"/bin/* "$node"; do
+  [ "$(head -c 2 "$program")" = '#!' ] || patchelf --set-interpreter "$kit"/lib/ld-linux-* "$program"
+done
+ln -s bash "$kit/bin/sh"
 
 # The stand-in for nixpkgs, told where this machine's programs are.
 cp -r workbench/test/nix/nixpkgs "$home/nixpkgs"
 # A build gets the certificates that this machine trusts only through `cacert`, as under Nix's daemon.
-"$node" -p 'tls.getCACertificates().join("\n")' >"$home/certificates.pem"
+"$node" -p 'tls.getCACertificates().join("\n")' >"$kit/certificates.pem"
 unset NODE_EXTRA_CA_CERTS
 "$node" -e 'console.log(JSON.stringify(Object.fromEntries(process.argv.slice(1).map((pair) => pair.split(/=(.*)/s)))))' \
-  "bash=$(command -v bash)" \
-  "certificates=$home/certificates.pem" \
+  "bash=$kit/bin/bash" \
+  "certificates=$kit/certificates.pem" \
   "node=$node" \
-  "npm=$(readlink -f "$(command -v npm)")" \
+  "npm=$kit/npm/bin/npm-cli.js" \
   "maelstrom=$root/workbench/test/maelstrom/fake-maelstrom.mjs" \
-  "path=$PATH" >"$home/nixpkgs/host.json"
+  "path=$kit/bin" >"$home/nixpkgs/host.json"
 standIn=(--offline --override-input nixpkgs "path:$home/nixpkgs")
 
 if [[ ${1-} == --update-hashes ]]; then
@@ -113,6 +131,10 @@ for command in "workbench -- 1" "challenge-4" "challenge-4 -- --rate 10 --time-l
   # shellcheck disable=SC2086
   nix run "${standIn[@]}" "${quiet[@]}" "$flake#"$command
 done
+
+say "nix develop has a Maelstrom whose nodes find Node on the PATH"
+nix build "${standIn[@]}" "${quiet[@]}" --out-link "$home/shell" "$flake#devShells.$(uname -m)-linux.default"
+PATH=$(<"$home/shell") maelstrom test -w echo --bin "$root/dist/glomers.mjs" --node-count 1 --time-limit 1 -- node 1
 
 say "nix run .#challenge-4 -- --rate fast: Maelstrom gets what follows --, and refuses it"
 if nix run "${standIn[@]}" "${quiet[@]}" "$flake#challenge-4" -- --rate fast; then
