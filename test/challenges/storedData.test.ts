@@ -1,3 +1,4 @@
+import { globSync } from "node:fs"
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, layer } from "@effect/vitest"
 import { Array, Effect, FileSystem, Layer, Logger } from "effect"
@@ -101,14 +102,25 @@ layer(NodeFileSystem.layer, { excludeTestServices: true })(
         reply: { offsets: { k: offset } }
       }))
     ]
-    it.effect.each([
-      ...["382e81cf", "b6e1159b", "de71d8da"].flatMap((commit) => ofSingleLog.map((sample) => ({ commit, sample }))),
-      ...inBoth.map((sample) => ({ commit: "adcdf1da", sample })),
-      ...["76f6f855", "5944d091", "382e81cf", "b6e1159b", "de71d8da"].flatMap((commit) =>
-        [...inBoth, ...onlyInVersion2].map((sample) => ({ commit, sample }))
-      )
-    ])("recovers all that $sample.id of $commit has stored", ({ commit, sample: { id, reply, request } }) =>
-      Effect.map(askWith(`${commit}/${id}`, request as TestBody), (answer) => assert.deepInclude(answer, reply))
+    // A release has a folder only for the files whose shape is new in that release.
+    const stored = globSync("????????/*/*.log", { cwd: `${import.meta.dirname}/journals` })
+      .map((file) => file.split("/"))
+      .filter(([commit]) => /^[\da-f]+$/.test(commit!))
+      .map(([commit, id]) => ({
+        commit,
+        id,
+        samples: [...inBoth, ...onlyInVersion2, ...ofSingleLog].filter((sample) => sample.id === id)
+      }))
+
+    it("has a request for each of those files", () => {
+      assert.isAtLeast(stored.length, 20)
+      assert.isEmpty(stored.filter(({ samples }) => samples.length === 0))
+    })
+
+    it.effect.each(stored.flatMap(({ commit, samples }) => samples.map((sample) => ({ commit, sample }))))(
+      "recovers all that $sample.id of $commit has stored",
+      ({ commit, sample: { id, reply, request } }) =>
+        Effect.map(askWith(`${commit}/${id}`, request as TestBody), (answer) => assert.deepInclude(answer, reply))
     )
   }
 )

@@ -1,6 +1,6 @@
 /**
- * Writes `released.txt`: every field that a release printed with `--json`, and the releases that printed it. It builds
- * each release from its commit. Run it after adding a release here, or a command line to `Fields.ts`:
+ * Writes `released.txt`: every field that a release printed with `--json`. It builds each release from its
+ * commit. Run it after adding a release here, or a command line to `Fields.ts`:
  *
  *     npx node workbench/test/support/cli/json/record.ts
  */
@@ -20,7 +20,8 @@ const releases = [
   "5944d091",
   "382e81cf",
   "b6e1159b",
-  "de71d8da"
+  "de71d8da",
+  "a079e524"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
@@ -38,9 +39,5 @@ const fieldsOf = (commit: string): ReadonlySet<string> => {
   }
 }
 
-const printed = releases.flatMap((commit) => Array.from(fieldsOf(commit), (field) => ({ commit, field })))
-const lines = Array.from(
-  Map.groupBy(printed, ({ field }) => field),
-  ([field, all]) => `${field}\t${all.map(({ commit }) => commit).join(" ")}\n`
-)
-writeFileSync(join(root, "workbench/test/cli/json/released.txt"), lines.toSorted().join(""))
+const fields = new Set(releases.flatMap((commit) => Array.from(fieldsOf(commit))))
+writeFileSync(join(root, "workbench/test/cli/json/released.txt"), `${[...fields].toSorted().join("\n")}\n`)
