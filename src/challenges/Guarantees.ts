@@ -19,6 +19,17 @@ export interface Guarantees {
   /** A read includes every write that is this old, if the writing and the reading node both reach `through`. */
   readonly readAge: { readonly seconds: number; readonly through: Needs }
   readonly exceptions?: ReadonlyArray<Exception>
+  readonly assumes?: Assumptions
+}
+
+/** The gentler conditions that some designs need for their guarantees. */
+export interface Assumptions {
+  /** Nodes race for one value in a store, so the store has to be close by. */
+  readonly nearbyStore?: true
+  /** A message may grow with the state, so the links have to be fast. */
+  readonly fastLinks?: true
+  /** A peer gets only one batch in this many milliseconds, so the load has to fit into such batches. */
+  readonly batchMillis?: number
 }
 
 /** A node reaches another server if that server is up, and their link works in both directions. */
@@ -137,11 +148,14 @@ export const local: Guarantees = { ...upToDate(), levels: ["memory", "synced"] }
 export const stored: Guarantees = { ...upToDate("the store"), survivesCrash: true }
 
 /** All nodes change the same value of a store, by compare-and-set. */
-export const racing: Guarantees = except(stored, {
-  faults: [],
-  waives: ["availability"],
-  consequence: "Nodes race for one value in the store, so a request can time out."
-})
+export const racing: Guarantees = except(
+  { ...stored, assumes: { nearbyStore: true } },
+  {
+    faults: [],
+    waives: ["availability"],
+    consequence: "Nodes race for one value in the store, so a request can time out."
+  }
+)
 
 /**
  * The guarantees of `services/replication`. The repair goes hop by hop, and relies on random peers. So a write is

@@ -27,12 +27,13 @@ const alone = Effect.fnUntraced(function* (layer: NodeLayer, peer: TestPeer = Te
   return { node, send, poll, commit, committed }
 })
 
-for (const { id, strategies } of [challenge5a, challenge5b, challenge5c]) {
+for (const { flags, id, strategies } of [challenge5a, challenge5b, challenge5c]) {
   describe(`a node of ${id}`, () => {
-    for (const [name, { layer }] of Object.entries(strategies)) {
+    for (const [name, { layer, needs }] of Object.entries(strategies)) {
       // Without an owner the clock of the node counts the records of all logs.
-      const [a, b, a2, a3] = name === "leaderless" ? [0, 1, 2, 3] : [0, 0, 1, 2]
-      const what = name === "leaderless" ? "from 0, with gaps" : "from 0 without gaps"
+      const hasNoOwner = flags.nodeCount > 1 && needs.write.length === 0
+      const [a, b, a2, a3] = hasNoOwner ? [0, 1, 2, 3] : [0, 0, 1, 2]
+      const what = hasNoOwner ? "from 0, with gaps" : "from 0 without gaps"
       it.effect(`gives records offsets ${what}, and polls from any offset: ${name}`, () =>
         Effect.gen(function* () {
           const { poll, send } = yield* alone(layer)

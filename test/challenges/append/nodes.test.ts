@@ -13,6 +13,8 @@ import * as TestCluster from "../../support/services/TestCluster.ts"
 
 const strategies = { ...append.strategies, ...availableAppend.strategies }
 
+const mayReadOld = (strategy: string) => strategies[strategy]!.readAge.seconds > 0
+
 const start = Effect.fnUntraced(function* (strategy: string, options?: TestCluster.Options, abortRate = 0) {
   const layer = withAborts(strategies[strategy]!.layer, abortRate)
   const cluster = yield* TestCluster.start(layer, { nodes: 3, durability: "synced", ...options })
@@ -24,8 +26,8 @@ const start = Effect.fnUntraced(function* (strategy: string, options?: TestClust
   })
   const read = (id: string, ...keys: ReadonlyArray<unknown>) =>
     Effect.map(run(id, ...keys.map((key) => ["r", key, null])), (txn) => txn.map(([, , list]) => list))
-  /** Waits until all nodes show all appends. Only `leaderless` needs time for that. */
-  const converge = (millis = 300) => withTime(Effect.sleep(strategy === "leaderless" ? millis : 0))
+  /** Waits until all nodes show all appends. That takes time only if reads may be old. */
+  const converge = (millis = 300) => withTime(Effect.sleep(mayReadOld(strategy) ? millis : 0))
   return { ask, cluster, converge, read, run }
 })
 
@@ -34,8 +36,9 @@ describe.each(Object.keys(strategies))("transactions over lists: %s", (strategy)
     Effect.gen(function* () {
       const { cluster, converge, read, run } = yield* start(strategy, { latency: "5 millis" })
       let count = 0
-      // `single` does not repeat a forwarded transaction, because it could run twice.
-      yield* cluster.lose(() => strategy !== "single" && ++count % 5 === 0)
+      // A strategy that could run a duplicate twice does not resend a forwarded transaction.
+      const resends = !strategies[strategy]!.exceptions?.some(({ faults }) => faults.includes("duplicate"))
+      yield* cluster.lose(() => resends && ++count % 5 === 0)
 
       for (const element of Array.range(1, 6)) {
         yield* run(`n${element % 3}`, ["append", "x", element], ["append", "y", -element])
@@ -47,7 +50,7 @@ describe.each(Object.keys(strategies))("transactions over lists: %s", (strategy)
       yield* converge(5_000)
 
       const [x] = (yield* read("n0", "x")) as [Array<number>]
-      assert.deepStrictEqual(strategy === "leaderless" ? x.toSorted() : x, Array.range(1, 7))
+      assert.deepStrictEqual(mayReadOld(strategy) ? x.toSorted() : x, Array.range(1, 7))
       for (const id of cluster.nodeIds) {
         assert.deepStrictEqual(yield* read(id, "x", "y", "z"), [x, x.map((element) => -element), null])
       }

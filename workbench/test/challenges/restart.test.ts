@@ -119,7 +119,8 @@ describe("a node that restarts in an idle cluster", () => {
           }
           for (const of of records.values()) {
             const offsets = of.map(([offset]) => offset)
-            if (name !== "leaderless") {
+            // Nodes that assign offsets without reaching an owner keep no order among each other.
+            if (challenge5c.strategies[name]!.needs.write.length > 0) {
               assert.deepStrictEqual(offsets, sorted(offsets))
             }
             assert.strictEqual(new Set(offsets).size, of.length)

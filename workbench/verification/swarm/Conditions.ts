@@ -9,10 +9,9 @@ import { nodeIds } from "../../run/TestOptions.ts"
 import type { Distribution } from "../../world/network/Fate.ts"
 import * as Draw from "../../world/time/Draw.ts"
 import * as Profiles from "./Profiles.ts"
-import * as Hints from "./Hints.ts"
 import * as Load from "./Load.ts"
 import { smallLimits } from "./smallLimits.ts"
-import { hasLeader, keepsData, type Subject } from "./Subjects.ts"
+import { hasLeader, isFrugal, keepsData, type Subject } from "./Subjects.ts"
 import * as Trouble from "./Trouble.ts"
 
 export interface Conditions {
@@ -61,14 +60,14 @@ export const draw = (subject: Subject, profile: Profiles.Profile, random: Random
   const distribution = latencyMillis > 20 ? "constant" : Draw.pick(random, ["constant", "uniform", "exponential"])
   const small = smallLimits(random, shape)
   // A design that sends its whole state to every peer needs room for one such message for each of them.
-  const limits = Hints.isFrugal(subject)
+  const limits = isFrugal(subject)
     ? small
     : { ...small, blockedMessages: Math.max(small.blockedMessages, nodes.length) }
 
   const batched =
-    limits.messageCharacters / (Math.max(20, 2 * latencyMillis, Hints.of(subject).batchMillis ?? 0) / 1000)
+    limits.messageCharacters / (Math.max(20, 2 * latencyMillis, subject.strategy.assumes?.batchMillis ?? 0) / 1000)
   const load = Load.draw(subject, profile, { nodes, side, batched, latencyMillis, limits }, random)
-  const speeds = Hints.isFrugal(subject) ? drawSpeeds(subject, random, nodes, load) : unlimited
+  const speeds = isFrugal(subject) ? drawSpeeds(subject, random, nodes, load) : unlimited
   const capacity = Math.min(batched, speeds.link / 2, speeds.disk / 2, speeds.stdout / nodes.length / 2)
   const burstCount = shape === "bursts" ? Draw.pick(random, [1, 2]) : 0
   const trouble = Trouble.draw(profile, { nodes, side, load, latencyMillis }, random)
@@ -116,7 +115,7 @@ const drawNodeCount = (subject: Subject, { faults, level, shape }: Profiles.Prof
   }
   if (shape === "wide") {
     // Many of the other designs send their whole state, or every value, on every link.
-    return Hints.isFrugal(subject) ? Draw.pick(random, [7, 10, 16, 25]) : 7
+    return isFrugal(subject) ? Draw.pick(random, [7, 10, 16, 25]) : 7
   }
   if (shape === "contended") {
     return 5
@@ -140,7 +139,7 @@ const drawLatency = (subject: Subject, shape: Profiles.Shape, random: Random.Ran
     return 100
   }
   const usual = shape === "returning" ? [20, 100, 100] : [0, 5, 20, 50, 100]
-  return Draw.pick(random, Hints.of(subject).races ? [0, 2, 5] : usual)
+  return Draw.pick(random, subject.strategy.assumes?.nearbyStore ? [0, 2, 5] : usual)
 }
 
 const unlimited: Speeds = { link: Infinity, stdout: Infinity, disk: Infinity, syncMillis: 0 }

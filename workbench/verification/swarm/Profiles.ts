@@ -7,8 +7,7 @@ import type { Fault } from "../../../src/challenges/Guarantees.ts"
 import type { DurabilityLevel } from "../../../src/services/storage/Durability.ts"
 import * as Draw from "../../world/time/Draw.ts"
 import * as Seeds from "../../world/time/Seeds.ts"
-import { isFrugal } from "./Hints.ts"
-import { dependsOn, faultsOf, levelsOf, type Subject, waived } from "./Subjects.ts"
+import { dependsOn, faultsOf, isFrugal, levelsOf, type Subject, waived } from "./Subjects.ts"
 
 export interface Profile {
   readonly level: DurabilityLevel

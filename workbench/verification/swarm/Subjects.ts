@@ -1,6 +1,6 @@
 /** The strategies that the swarm test runs, the faults that can affect them, and the checks that their exceptions waive. */
 import { Array, Record } from "effect"
-import type { Challenge, Strategy } from "../../../src/challenges/Challenge.ts"
+import { type Challenge, findStrategy, type Strategy } from "../../../src/challenges/Challenge.ts"
 import { type Check, type Exception, type Fault, faults, type Needs } from "../../../src/challenges/Guarantees.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
 import type { DurabilityLevel } from "../../../src/services/storage/Durability.ts"
@@ -78,3 +78,11 @@ export const dependsOn = ({ strategy: { needs, readAge } }: Subject, need: Needs
 
 /** Whether the strategy runs on Raft. */
 export const hasLeader = (subject: Subject): boolean => dependsOn(subject, "a majority's leader")
+
+/** Whether a strategy's messages are bounded by size, so it gets by on slow links. Only then is its work checked. */
+export const isFrugal = ({ strategy: { assumes, keepsFlaws } }: Subject): boolean =>
+  !(assumes?.fastLinks || assumes?.nearbyStore || keepsFlaws)
+
+/** Whether the strategy is the default of some challenge. */
+export const isDefault = ({ strategy }: Subject): boolean =>
+  challenges.some((challenge) => findStrategy(challenge)!.layer === strategy.layer)

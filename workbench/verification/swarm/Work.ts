@@ -1,5 +1,5 @@
 /** What is sent or waits stays within a multiple of the useful work. */
-import { isFrugal } from "./Hints.ts"
+import { isFrugal } from "./Subjects.ts"
 import type { Outcome } from "./Outcome.ts"
 
 /** Each measure of a run, as a multiple of the work that it is compared with. */

@@ -34,14 +34,23 @@ import * as Witness from "./Witness.ts"
 /** Gives the layer that runs in place of a strategy's own. */
 export type Plant = (subject: Subject, conditions: Conditions.Conditions) => NodeLayer
 
-export const run = Effect.fnUntraced(function* (
+/** Runs a strategy under the conditions that a seed draws. */
+export const run = (
   subject: Subject,
   seed: string,
-  profile = Profiles.of(subject, seed),
+  profile: Profiles.Profile = Profiles.of(subject, seed),
+  plant?: Plant
+): Effect.Effect<Outcome> =>
+  runUnder(subject, seed, Conditions.draw(subject, profile, chanceOf(subject, seed)("conditions")), plant)
+
+/** Runs a strategy under given conditions. The seed still draws the requests, and the fates of messages. */
+export const runUnder = Effect.fnUntraced(function* (
+  subject: Subject,
+  seed: string,
+  conditions: Conditions.Conditions,
   plant?: Plant
 ) {
-  const random: Seeds.Sources = (name) => Seeds.random(`${subject.name}/${seed}`, name)
-  const conditions = Conditions.draw(subject, profile, random("conditions"))
+  const random = chanceOf(subject, seed)
   const meter = new Meter(conditions.limits)
   const machines = Machines.make(subject, plant?.(subject, conditions) ?? subject.strategy.layer, conditions, meter)
   const { distribution, latencyMillis, speeds } = conditions
@@ -61,7 +70,7 @@ export const run = Effect.fnUntraced(function* (
   })
   world.network.observer = (entry) => meter.countMessage(entry)
   // Maelstrom's `seq-kv` also shows old states. A strategy with an exception for that meets them only as a fault.
-  const isStale = profile.faults.includes("staleRead")
+  const isStale = conditions.trouble.kinds.includes("staleRead")
   const needsNewest = !isStale && subject.strategy.exceptions?.some(({ faults }) => faults.includes("staleRead"))
   Services.attach(world.network, needsNewest ? () => newest : random, { kv: isStale ? "stale" : "maelstrom" })
   return yield* phases(subject, conditions, world, machines, meter).pipe(
@@ -72,6 +81,11 @@ export const run = Effect.fnUntraced(function* (
     world.run
   )
 })
+
+const chanceOf =
+  (subject: Subject, seed: string): Seeds.Sources =>
+  (name) =>
+    Seeds.random(`${subject.name}/${seed}`, name)
 
 /** With these numbers, `seq-kv` always picks the newest of the states that it may show. */
 const newest: Random.Random = { nextIntUnsafe: () => 0, nextDoubleUnsafe: () => 0.999 }

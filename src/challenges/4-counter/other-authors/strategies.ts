@@ -65,6 +65,7 @@ export const flawed = (kind: Kind): Challenge["strategies"] => ({
     needs: Guarantees.stored.needs,
     readAge: { seconds: 10, through: ["every link", "the store"] },
     exceptions: flawsOfSharedCas,
+    assumes: { nearbyStore: true },
     keepsFlaws: true
   },
   "shared-totals": {

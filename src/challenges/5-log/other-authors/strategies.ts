@@ -23,7 +23,8 @@ export const of5b: Challenge["strategies"] = {
       consequence: "If that is the first node, each replica keeps just the records that it had fetched."
     }),
     needs: { read: [], write: ["the first node"] },
-    readAge: { seconds: 2, through: ["the first node"] }
+    readAge: { seconds: 2, through: ["the first node"] },
+    assumes: { batchMillis: 300 }
   },
   leader: { summary: "the first node owns all logs and stores segments in lin-kv", layer: leader.layer, ...owned },
   cas: {

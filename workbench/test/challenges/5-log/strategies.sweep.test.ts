@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, Layer } from "effect"
+import { Effect, Fiber, Layer, Record } from "effect"
 import { challenge5a, challenge5b, challenge5c } from "../../../../src/challenges/5-log/challenge.ts"
 import * as Ownership from "../../../../src/challenges/5-log/Ownership.ts"
 import { Kafka, Offsets } from "../../../../src/protocol/WorkloadCalls.ts"
@@ -22,13 +22,12 @@ const options = {
   latency: "5 millis"
 } as const
 
-/**
- * All strategies, except those that keep everything in the first node's memory and guarantee nothing under faults, and
- * another author's design (`primary.test.ts`).
- */
-const { primary: _primary, simple: _simple, "read-replicas": _readReplicas, ...overStore } = challenge5b.strategies
-const { "primary-seq": _primarySeq, ...overLogs } = challenge5c.strategies
-const strategies = { ...overStore, ...overLogs }
+/** The strategies that keep their records in the store, and those of 5c, except for designs that keep their flaws. */
+const overStore = Record.filter(
+  challenge5b.strategies,
+  ({ keepsFlaws, survivesCrash }) => !keepsFlaws && !!survivesCrash
+)
+const strategies = { ...overStore, ...Record.filter(challenge5c.strategies, ({ keepsFlaws }) => !keepsFlaws) }
 
 /** The record of each send that was acknowledged: its log, its offset, and when the send began and ended. */
 const sends = (history: History) =>
@@ -125,7 +124,7 @@ describe("the log's strategies", () => {
     })
   )
 
-  for (const [name, { layer }] of Object.entries(strategies)) {
+  for (const [name, { layer, needs }] of Object.entries(strategies)) {
     it.effect.each([
       { what: "nodes are cut off", faults: { nemesis: ["partition"], nemesisInterval: "1 second" } as const },
       { what: "messages are lost, repeated and late", faults: { faults: unreliable } },
@@ -144,7 +143,8 @@ describe("the log's strategies", () => {
         Effect.gen(function* () {
           const { history, problems } = yield* run(layer, "kafka", { ...options, ...faults, finalReads: true, seed })
           assert.deepStrictEqual(problems, [])
-          if (name === "leaderless") {
+          // Nodes that assign offsets without reaching another server have to leave gaps.
+          if (needs.write.length === 0) {
             assertOrdered(history, options.nodeCount)
             assertUnskipped(history)
           } else {
