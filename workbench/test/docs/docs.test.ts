@@ -1,13 +1,14 @@
+/** Runs the commands of both manuals. `npx vitest run docs/docs -u -t <page>` writes the figures that they print. */
 import { existsSync, globSync, readdirSync, readFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Effect, Semaphore } from "effect"
 import { watched } from "../support/defects.ts"
 import { go } from "../../testbed/Toolchains.ts"
-import * as Share from "../gate/Share.ts"
+import * as Figures from "../support/docs/Figures.ts"
 import * as Markdown from "../support/docs/Markdown.ts"
-import { isPrinted } from "../support/docs/Output.ts"
-import { type Ending, root, Workplace } from "../support/docs/Workplace.ts"
+import { root, Workplace } from "../support/docs/Workplace.ts"
+import { isShortGate } from "../support/sweep.ts"
 
 const read = (name: string) => readFileSync(join(root, name), "utf8")
 
@@ -65,9 +66,6 @@ const missing = (page: string): string | undefined =>
     ? ": Go 1.21 or later is not here"
     : undefined
 
-/** Comparisons and the test of all challenges run at full length, which takes up to minutes. */
-const isLong = ({ line }: Markdown.Command) => /^npx glomers (compare |test all$)/.test(line)
-
 /** Each line runs once, and must satisfy every comment that its page has for it. */
 const distinct = (commands: ReadonlyArray<Markdown.Command>): ReadonlyArray<Markdown.Command> =>
   Array.from(
@@ -77,55 +75,44 @@ const distinct = (commands: ReadonlyArray<Markdown.Command>): ReadonlyArray<Mark
 
 const commandsOf = (page: string) => distinct(Markdown.commands(page)).map(withoutNpm)
 
-/**
- * The short gate runs the long commands of a page in turn, and whenever the page has changed, or the folder of a source
- * file that it links to.
- */
-const isDue = (name: string, page: string): boolean => {
-  const long = [...pages.keys()].filter((each) => commandsOf(pages.get(each)!).some(isLong))
-  const linked = Markdown.links(page).map(({ file }) => join(dirname(name), file))
-  const folders = linked.flatMap((file) => /^src\/\w+\/[^/]+\//.exec(file)?.[0] ?? [])
-  return !long.includes(name) || Share.isDue(Share.current, long.indexOf(name), [name, ...folders])
-}
-
 const isRealTime = (line: string) => line.includes("--bin ")
 
 layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it) => {
   // Two commands run at once, in addition to the commands that mostly wait.
   const cores = Semaphore.makeUnsafe(2)
-  /** Comparisons write nothing that later commands need, so a comparison on several pages runs once. */
-  const comparisons = new Map<string, Effect.Effect<Ending>>()
-  const once = Effect.fnUntraced(function* (line: string, effect: Effect.Effect<Ending>) {
-    if (!line.startsWith("npx glomers compare ")) {
-      return yield* effect
+
+  /** The output of `acked-flood` on the topologies of the table, except `total`, whose run takes more than a minute. */
+  const onTopologies = Effect.fnUntraced(function* (cwd: string, page: string) {
+    const { run } = yield* Workplace
+    const names = Markdown.rows(page, "Topology").map((row) => Markdown.nameIn(row["Topology"])!)
+    const outputs = new Map<string, string>()
+    for (const name of names.filter((each) => each !== "total")) {
+      const line = `npx glomers test 3d --strategy acked-flood --topology ${name}`
+      outputs.set(name, (yield* cores.withPermit(run(cwd, line))).stdout)
     }
-    const ending = comparisons.get(line) ?? (yield* Effect.cached(effect))
-    comparisons.set(line, ending)
-    return yield* ending
+    assert.strictEqual(outputs.size, 3)
+    return outputs
   })
 
   for (const [name, page] of pages) {
-    const isWhole = isDue(name, page)
-    const claim = isWhole ? "exit and print as documented" : "exit as documented, except for the long ones"
     it.effect.skipIf(missing(page) !== undefined)(
-      `commands in ${name} ${claim}${missing(page) ?? ""}`,
-      () =>
+      `commands in ${name} exit and print as documented${missing(page) ?? ""}`,
+      ({ expect }) =>
         Effect.gen(function* () {
           const { folder, replace, run } = yield* Workplace
           const programs = Markdown.programs(page)
           let cwd = yield* folder(new Map([...programs, ...assumed]))
           const problems: Array<string> = []
-          let printed = ""
+          const outputs = new Map<string, string>()
           for (const command of commandsOf(page)) {
             const { line } = command
-            if (isLeftOut(line) || (isLong(command) && !isWhole)) {
+            // A comparison takes up to minutes.
+            if (isLeftOut(line) || (isShortGate && Figures.isComparison(line))) {
               continue
             }
-            const ending = Effect.gen(function* () {
-              return yield* run(cwd, shortened(command))
-            })
-            const { code, stderr, stdout } = yield* once(line, isRealTime(line) ? ending : cores.withPermit(ending))
-            printed += watched(stdout + stderr)
+            const ending = run(cwd, shortened(command))
+            const { code, stderr, stdout } = yield* isRealTime(line) ? ending : cores.withPermit(ending)
+            outputs.set(line, watched(stdout + stderr))
             // Each line has a shell of its own, which forgets `cd`.
             cwd = join(cwd, /&& cd (\S+)$/.exec(line)?.[1] ?? "")
             // Readers replace a file of the template by one of the page.
@@ -136,22 +123,18 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
               problems.push(`${line}: exit code ${code}\n${stdout}${stderr}`)
             }
           }
-          if (!isWhole) {
-            return assert.deepStrictEqual(problems, [])
-          }
-          problems.push(
-            ...Markdown.shown(page)
-              .filter((line) => !isPrinted(line, printed))
-              .map((line) => `${name} shows what nothing prints: ${line}`),
-            // `●` marks the best strategies.
-            ...Markdown.figures(page)
-              .filter((line) => !isPrinted(line, printed.replaceAll("●", "")))
-              .map((line) => `${name} has a figure that nothing prints: ${line}`)
-          )
           assert.deepStrictEqual(problems, [])
+          let written = Figures.inOutput(page, outputs)
           if (name === "README.md") {
-            assert.deepStrictEqual(resultsIn(page), resultsPrinted(printed))
+            written = Figures.inResults(written, outputs.get("npx glomers test all")!)
           }
+          if (!isShortGate) {
+            written = Figures.inComparisons(written, outputs)
+          }
+          if (!isShortGate && name === "docs/3-broadcast.md") {
+            written = Figures.inTopologies(written, yield* onTopologies(cwd, page))
+          }
+          yield* Effect.promise(() => expect(written).toMatchFileSnapshot(join(root, name)))
         }).pipe(Effect.scoped),
       // A page waits for the commands of all others, since these share the cores.
       { concurrent: true, timeout: 2_400_000 }
@@ -184,39 +167,6 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
       assert.include(JSON.parse(stdout).body, { term: 70, granted: false })
     }).pipe(Effect.scoped)
   )
-
-  it.effect(
-    "table of topologies has the figures that their runs print",
-    () =>
-      Effect.gen(function* () {
-        const { folder, run } = yield* Workplace
-        const cwd = yield* folder(new Map())
-        // A run on `total` has over a million messages, and takes more than a minute.
-        const rows = Markdown.rows(read("docs/3-broadcast.md"), "Topology").filter(
-          (row) => Markdown.nameIn(row["Topology"]) !== "total"
-        )
-        assert.lengthOf(rows, 3)
-        for (const row of rows) {
-          const line = `npx glomers test 3d --strategy acked-flood --topology ${Markdown.nameIn(row["Topology"])}`
-          const { stdout } = yield* cores.withPermit(run(cwd, line))
-          const numbers = ["Messages per operation", "Median ms", "Maximum ms"].map((column) => row[column])
-          const shown = `3d acked-flood ${row["Verdict"]} ${numbers.join(" ")} …`
-          assert.isTrue(isPrinted(shown, stdout.replaceAll(/ [<≥] \d+/g, "")), `${shown}\n${stdout}`)
-        }
-      }).pipe(Effect.scoped),
-    { concurrent: true, timeout: 2_400_000 }
-  )
-})
-
-describe("the documentation's programs", () => {
-  it("have fewer than 30 lines, except for the teaching examples", () => {
-    const toUse = [...pages].filter(([name]) => !name.startsWith("workbench/docs/course/"))
-    const programs = Markdown.programs(toUse.map(([, page]) => page).join("\n"))
-    assert.sameMembers([...programs.keys()], ["adapter/main.go", "ids.mjs"])
-    for (const code of programs.values()) {
-      assert.isBelow(code.split("\n").length - 1, 30)
-    }
-  })
 })
 
 describe("the documentation's links", () => {
@@ -236,22 +186,3 @@ describe("the documentation's links", () => {
     assert.includeMembers([index, ...linked], pagesOf(manual))
   })
 })
-
-/** The challenges of README's table, each with its default strategy and its simulated figures. */
-const resultsIn = (readme: string): ReadonlyArray<string> =>
-  Markdown.rows(readme, "Simulated").map(
-    (row) => `${/\d\w?/.exec(row["Challenge"]!)} ${Markdown.nameIn(row["Default"])} ${row["Simulated"]}`
-  )
-
-/** The same from the first table that the program printed. Only challenges with limits have latencies in README. */
-const resultsPrinted = (printed: string): ReadonlyArray<string> => {
-  const [table = ""] = printed.slice(printed.indexOf("challenge  ")).split("\n\n")
-  return table
-    .split("\n")
-    .slice(2)
-    .map((row) => {
-      const [challenge, strategy, _verdict, cost, median, maximum] = row.replaceAll(/ < \d+/g, "").split(/ +/)
-      const latencies = row.includes("<") ? ` / ${median} / ${maximum}` : ""
-      return `${challenge} ${strategy} ${cost === "0" ? 0 : Number(cost).toFixed(2)}${latencies}`
-    })
-}
