@@ -1,38 +1,19 @@
 /** The seeds of the gate, by strategy. A change to what is dealt or drawn gives them other conditions. */
 import { Array } from "effect"
-import { seeds, sweep } from "../sweep.ts"
+import { chosen, seeds, sweep } from "../sweep.ts"
 import { roundLength } from "../../../verification/swarm/Profiles.ts"
 import type { Subject } from "../../../verification/swarm/Subjects.ts"
 
-/** The fixed seeds below, and one round of profiles. */
+/** The seeds that reach rare limits, and one round of profiles. */
 export const ofLongGate = (subject: Subject): ReadonlyArray<string> =>
-  Array.union(fixed(subject), seeds(roundLength(subject)))
+  Array.union(reaching[subject.name] ?? [], seeds(roundLength(subject)))
 
-/** Those of the long gate, or the short gate's share of them. */
-export const ofThisGate = (subject: Subject): ReadonlyArray<string> => sweep(roundLength(subject), fixed(subject))
+/** The seeds of the long gate, the short gate's part of them, or those that `SWEEP_SEEDS` names. */
+export const ofThisGate = (subject: Subject): ReadonlyArray<string> =>
+  chosen ?? Array.union(reaching[subject.name] ?? [], sweep(roundLength(subject)))
 
-const fixed = ({ name }: Subject): ReadonlyArray<string> => [found, reaching].flatMap((all) => all[name] ?? [])
-
-type Seeds = { readonly [subject: string]: ReadonlyArray<string> }
-
-/** Each of these has found a bug. */
-const found: Seeds = {
-  "3d tree": ["10"],
-  "3e hub-jittered": ["405"],
-  "4 broadcast-cas": ["5", "15", "22"],
-  "5b leader": ["10"],
-  "5b sharded": ["55", "80", "20135"],
-  "5c replicated": ["9"],
-  "6c replicated": ["18"],
-  "append raft": ["2"],
-  "append-available leaderless": ["41"],
-  "g-set replicated": ["2"],
-  "pn-counter broadcast-cas": ["708"],
-  "pn-counter crdt": ["403"]
-}
-
-/** With the others, these reach every limit. */
-const reaching: Seeds = {
+/** With the other seeds, these seeds reach every limit. */
+const reaching: { readonly [subject: string]: ReadonlyArray<string> } = {
   "3c replicated": ["2", "3", "5", "18", "43"],
   "5b cas": ["2"],
   "5b leader": ["18"],

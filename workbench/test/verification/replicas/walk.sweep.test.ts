@@ -4,7 +4,8 @@ import { designs } from "../../../verification/replicas/Designs.ts"
 import { walk } from "../../../verification/replicas/walk.ts"
 import { sweep } from "../../support/sweep.ts"
 
-const seedsAt = { memory: sweep(2_500), synced: sweep(500, ["79", "153"]), replicated: sweep(500) }
+/** `Trial.test.ts` finds each planted mistake within 200 seeds. The search tries further seeds. */
+const seedsAt = { memory: sweep(600), synced: sweep(200), replicated: sweep(200) }
 
 describe("a random walk through restarts, clocks and cuts", () => {
   for (const [design, level] of Array.cartesian(designs, Object.keys(seedsAt))) {

@@ -2,10 +2,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Equal } from "effect"
 import type { Exception, Fault } from "../../../../src/challenges/Guarantees.ts"
-import * as Share from "../../gate/Share.ts"
+import { sample } from "../../support/sweep.ts"
 import { ofLongGate } from "../../support/verification/gateSeeds.ts"
 import * as Profiles from "../../../verification/swarm/Profiles.ts"
-import * as Hints from "../../../verification/swarm/Hints.ts"
 import { problems } from "../../../verification/swarm/judge.ts"
 import { run } from "../../../verification/swarm/run.ts"
 import { counterexamples } from "../../support/verification/counterexamples.ts"
@@ -35,14 +34,7 @@ describe("the long gate", () => {
     assert.deepStrictEqual(untested, [])
   })
 
-  it("has hints only for strategies that it runs", () => {
-    assert.includeMembers(
-      subjects.map(({ name }) => name),
-      Object.keys(Hints.byName)
-    )
-  })
-
-  for (const { exception, holders } of Share.tenth(Share.current, declared)) {
+  for (const { exception, holders } of sample(declared)) {
     const { consequence, faults, waives } = exception
     it.effect(`needs the exception of ${holders[0]!.name} for [${faults.join(", ")}]: ${consequence}`, () =>
       Effect.gen(function* () {

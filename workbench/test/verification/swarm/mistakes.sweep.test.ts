@@ -3,13 +3,19 @@ import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Record } from "effect"
 import { type Check, checks, type Fault, notChecked } from "../../../../src/challenges/Guarantees.ts"
 import * as Profiles from "../../../verification/swarm/Profiles.ts"
-import { isFrugal } from "../../../verification/swarm/Hints.ts"
 import { judge } from "../../../verification/swarm/judge.ts"
 import { plant } from "../../../verification/swarm/mistakes.ts"
 import { run } from "../../../verification/swarm/run.ts"
-import { dependsOn, faultsOf, hasLeader, type Subject, subjects, waived } from "../../../verification/swarm/Subjects.ts"
-import * as Share from "../../gate/Share.ts"
-import { seeds } from "../../support/sweep.ts"
+import {
+  dependsOn,
+  faultsOf,
+  hasLeader,
+  isFrugal,
+  type Subject,
+  subjects,
+  waived
+} from "../../../verification/swarm/Subjects.ts"
+import { sample, seeds } from "../../support/sweep.ts"
 
 /** The strategies that share an excuse, with a profile that has its fault. */
 interface Row {
@@ -60,7 +66,7 @@ const cells = new Map(
 )
 
 describe("a planted mistake", () => {
-  for (const [name, { check, profile, subject }] of Share.tenth(Share.current, [...cells])) {
+  for (const [name, { check, profile, subject }] of sample([...cells])) {
     it.effect(`fails ${name}`, () =>
       Effect.gen(function* () {
         // A fault may swallow the one wrong reply, or keep the requests of a run from their needs.

@@ -3,20 +3,17 @@
  * simulator of TigerBeetle, and Groce et al., "Swarm Testing" (2012).
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Effect, Predicate, Record } from "effect"
+import { Effect, Predicate, Record } from "effect"
 import { inspect } from "node:util"
 import { printAll } from "../../../world/faults/Intervention.ts"
-import { seeds } from "../../support/sweep.ts"
+import { chosen, seeds } from "../../support/sweep.ts"
+import * as Finds from "../../support/verification/Finds.ts"
 import { ofLongGate, ofThisGate } from "../../support/verification/gateSeeds.ts"
 import { judge } from "../../../verification/swarm/judge.ts"
-import type { Outcome, Problem } from "../../../verification/swarm/Outcome.ts"
-import { run } from "../../../verification/swarm/run.ts"
+import type { Outcome } from "../../../verification/swarm/Outcome.ts"
+import { run, runUnder } from "../../../verification/swarm/run.ts"
 import { allLimits } from "../../../verification/swarm/smallLimits.ts"
-import { type Subject, subjects } from "../../../verification/swarm/Subjects.ts"
-
-/** `SWEEP_SEEDS=101..130` replaces the seeds of every strategy. */
-const range = /^(\d+)\.\.(\d+)$/.exec(process.env["SWEEP_SEEDS"] ?? "")
-const chosen = range === null ? undefined : Array.range(Number(range[1]), Number(range[2])).map(String)
+import { isDefault, type Subject, subjects } from "../../../verification/swarm/Subjects.ts"
 
 /** The runs so far, and the limits that they have reached. */
 const tried = new Set<string>()
@@ -26,22 +23,28 @@ const check = Effect.fnUntraced(function* (subject: Subject, seed: string) {
   const done = yield* run(subject, seed)
   tried.add(`${subject.name} ${seed}`)
   done.meter.reached.forEach((_, limit) => reached.add(limit))
-  const problems = judge(done)
-  assert.isEmpty(problems, problems.length === 0 ? "" : report(done, seed, problems))
+  assertRight(done, () => `Conditions of seed ${seed}: ${Finds.save(done, seed)}`)
 })
 
-const report = ({ conditions, subject }: Outcome, seed: string, problems: ReadonlyArray<Problem>): string => {
-  const trouble = { ...conditions.trouble, interventions: printAll(conditions.trouble.interventions) }
-  const drawn = inspect({ ...conditions, trouble }, { depth: null, breakLength: 120 })
-  const command = `SWEEP_SEEDS=${seed}..${seed} npx vitest run swarm/strategies -t "${subject.name}, seed"`
-  const texts = problems.slice(0, 10).map(({ check, text }) => `The check "${check}" fails: ${text}`)
-  return [...texts, `Conditions of seed ${seed}: ${drawn}`, `To repeat: ${command}`, ""].join("\n")
+const assertRight = (outcome: Outcome, where: () => string): void => {
+  const texts = judge(outcome).map(({ check, text }) => `The check "${check}" fails: ${text}`)
+  if (texts.length > 0) {
+    const trouble = { ...outcome.conditions.trouble, interventions: printAll(outcome.conditions.trouble.interventions) }
+    const drawn = inspect({ ...outcome.conditions, trouble }, { depth: null, breakLength: 120 })
+    assert.fail([...texts.slice(0, 10), where(), drawn].join("\n"))
+  }
 }
+
+describe("under the conditions that once showed a bug", () => {
+  it.effect.each(Finds.kept())("$subject.name is right: $file", ({ conditions, file, seed, subject }) =>
+    Effect.map(runUnder(subject, seed, conditions), (done) => assertRight(done, () => `Conditions in ${file}:`))
+  )
+})
 
 describe("under drawn conditions", () => {
   for (const subject of subjects) {
-    it.effect.each(chosen ?? ofThisGate(subject))(
-      `${subject.name}, seed %s: is right, recovers, and bounds its work`,
+    it.effect.each(ofThisGate(subject))(
+      `${isDefault(subject) ? "default" : "strategy"} ${subject.name}, seed %s: is right, recovers, and bounds its work`,
       (seed) => check(subject, seed)
     )
   }
