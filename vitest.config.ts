@@ -18,7 +18,7 @@ const withSuffix = (suffix: string): string => `{test,workbench/test}/**/*.${suf
 const byPrecedence = [
   // The tests of the package, and the examples for Effect's cluster. They import `glomers`, which needs Vite's alias.
   { name: "exports", include: [inFolders("workbench/test/exports"), "examples/{account,bank}.test.ts"], globalSetup },
-  // Much simulated time, long lines, many processes, or pages in a browser. The short gate runs these files in turn.
+  // Much simulated time, long lines, many processes, or pages in a browser. The short gate runs only a few of these files.
   { name: "slow", include: [withSuffix("slow")], globalSetup, experimental },
   // Property tests over many seeds, of which the short gate runs a tenth.
   { name: "sweeps", include: [withSuffix("sweep")], globalSetup, experimental },
@@ -29,7 +29,7 @@ const byPrecedence = [
     name: "unit",
     include: [
       inFolders("{test,examples}"),
-      inFolders("workbench/test/{data,docs,gate,plan,record}"),
+      inFolders("workbench/test/{data,docs,plan,record}"),
       "workbench/test/*.test.ts",
       "workbench/test/cli/surface.test.ts",
       withSuffix("unit")

@@ -1,12 +1,10 @@
-# Runs the short gate on every change, and the long gate every night and before a release.
+# Runs the short gate on a pull request. Every other event runs the long gate, as one job for each of its subjects.
 name: ci
 
 on:
   push:
     branches: [main]
   pull_request:
-  schedule:
-    - cron: "41 2 * * *"
   workflow_dispatch:
   workflow_call:
 
@@ -19,8 +17,12 @@ concurrency:
 
 jobs:
   gate:
+    strategy:
+      fail-fast: false
+      matrix:
+        arguments: ${{ fromJSON(github.event_name == 'pull_request' && '[""]' || '["--all solutions", "--all workbench", "--all package"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
         with:
@@ -32,14 +34,20 @@ jobs:
         with:
           node-version: 20
           cache: npm
-      - name: Allow user namespaces, which the test of a lock in containers needs
+      - name: Allow user namespaces, which Nix's sandbox and the test of a lock in containers need
         run: unshare --map-root-user true || sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - name: Run the short gate
-        if: github.event_name == 'pull_request' || (github.event_name == 'push' && github.ref_type == 'branch')
-        id: short
-        run: .ci/run
-        env:
-          SINCE: ${{ github.event.pull_request.base.sha || github.event.before }}
-      - name: Run the long gate
-        if: steps.short.outcome == 'skipped'
-        run: .ci/run --all
+      - run: .ci/run ${{ matrix.arguments }}
+
+  readme-on-macos:
+    runs-on: macos-15
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 20
+          cache: npm
+      - run: npm ci && npm start
+      - run: npm ci && npm test

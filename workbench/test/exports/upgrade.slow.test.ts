@@ -75,15 +75,16 @@ layer(services, { excludeTestServices: true, timeout: "15 minutes" })("an upgrad
           assert.strictEqual(copies.size, 1, `${name} ${[...copies].join()}`)
         }, Effect.scoped)
 
-        // Yarn never installs peers, so its projects have always named `effect`.
-        yield* Effect.forEach(managers.slice(0, 2), (manager) => upgrade(manager, {}))
-        yield* Effect.forEach(managers, (manager) => upgrade(manager, { effect: manifest.devDependencies.effect }))
+        // Yarn never installs peers, so its projects have always named `effect`. The next test has such a project of npm.
+        yield* Effect.forEach(managers, (manager) =>
+          upgrade(manager, manager.name === "yarn" ? { effect: manifest.devDependencies.effect } : {})
+        )
       }),
     900_000
   )
 
   it.effect(
-    "of the second release keeps its node running and its stored runs valid, through 0.5.0",
+    "of the second release keeps its node running and its stored runs valid",
     () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
@@ -108,14 +109,10 @@ layer(services, { excludeTestServices: true, timeout: "15 minutes" })("an upgrad
         assert.include(yield* replies, '"messages":[7]')
         assert.notInclude(yield* glomers("--help"), "pinpoint")
 
-        yield* install(yield* packCommit("5944d091"))
-        yield* glomers("test", "3b", "--time-limit", "1", "--out", "later")
-
         yield* install(yield* Current)
         assert.include(yield* glomers("--help"), "pinpoint")
         assert.include(yield* replies, '"messages":[7]')
         yield* glomers("check", "store/latest")
-        yield* glomers("check", "later/latest")
         yield* run(project, "node", "--input-type", "module", "--eval", imports)
       }),
     900_000

@@ -14,7 +14,7 @@ export interface Share {
 }
 
 /** The share that the variables `SHARE` and `SINCE` name. Files count as changed if they differ from the commit `SINCE`. */
-export const fromVariables = ({ SHARE, SINCE }: NodeJS.ProcessEnv): Share | undefined => {
+const fromVariables = ({ SHARE, SINCE }: NodeJS.ProcessEnv): Share | undefined => {
   if (SHARE === undefined || SHARE === "") {
     return undefined
   }
@@ -33,18 +33,6 @@ export const tenth = <A>(share: Share | undefined, items: ReadonlyArray<A>): Rea
   share === undefined
     ? items
     : Array.from({ length: Math.ceil(items.length / 10) }, (_, index) => items[(share.number + index) % items.length]!)
-
-/** A long test or command whose source is unchanged runs in one of this many gates. */
-export const turns = 4
-
-/**
- * Whether the item at an index of a list runs: it has its turn, or one of its sources has changed. A source is the path of
- * a file, or of a folder with a trailing slash.
- */
-export const isDue = (share: Share | undefined, index: number, sources: ReadonlyArray<string>): boolean =>
-  share === undefined ||
-  (share.number + index) % turns === 0 ||
-  share.changed().some((file) => sources.some((path) => (path.endsWith("/") ? file.startsWith(path) : file === path)))
 
 const changedSince = (commit: string): ReadonlyArray<string> => [
   ...git("diff", "--name-only", "--no-renames", "-z", commit, "--"),

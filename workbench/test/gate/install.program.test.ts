@@ -9,7 +9,7 @@ import { root } from "../support/sourceFiles.ts"
 const gate = (CI: string) => {
   const folder = mkdtempSync(join(tmpdir(), "glomers-gate-"))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  for (const name of "awk bash cut dirname env id mktemp rm sed sh timeout touch xargs echo".split(" ")) {
+  for (const name of "awk bash cut dirname env id mktemp rm sed sh sort timeout touch xargs echo".split(" ")) {
     symlinkSync(execFileSync("bash", ["-c", `type -P ${name}`], { encoding: "utf8" }).trim(), join(folder, name))
   }
   for (const name of ["apt-get", "npm", "rustup", "sudo"]) {

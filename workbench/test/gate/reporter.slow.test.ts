@@ -19,7 +19,7 @@ const gate = (tests: string, variables: NodeJS.ProcessEnv) => {
     spawnSync("sh", ["-c", line], { cwd, encoding: "utf8", env: { PATH: process.env["PATH"], NO_COLOR: "1", ...env } })
   const reporter = join(import.meta.dirname, "reporter.ts")
   const { status, stdout } = sh(`npx vitest run --reporter ${reporter}`, {
-    GATE_TIMES: times,
+    GATE_FILE_TIMES: times,
     GATE_FAILURES: failures,
     ...variables
   })
@@ -29,12 +29,12 @@ const gate = (tests: string, variables: NodeJS.ProcessEnv) => {
 describe("the gate's reporter", () => {
   const skipping = `it("runs", () => {}); it.skip("needs a tool", () => {})`
 
-  it("names a skipped test, and records the time of each project", () => {
+  it("names a skipped test, and records the time of each file", () => {
     const { failures, status, stdout, times } = gate(skipping, {})
     assert.include(stdout, "Skipped, unexpectedly: some.test.mjs > needs a tool")
     assert.strictEqual(status, 0)
     assert.isEmpty(failures)
-    assert.match(times, /^\d+ +project some, /)
+    assert.match(times, /^\d+ some.test.mjs\n$/)
   })
 
   it("fails on a skipped test with CI=true", () => {
@@ -54,11 +54,11 @@ describe("the gate's reporter", () => {
     assert.include(gate(tests, {}).failures, "the cause")
   })
 
-  it("prints a command that repeats only the failed test, with the same share", () => {
+  it("prints a command that repeats only the failed test, with the same seeds", () => {
     const tests = `
-      it("a node's (first) seed 1", () => expect(process.env.SHARE).not.toBe("7"))
+      it("a node's (first) seed 1", () => expect(process.env.PROPERTY_SEED).not.toBe("7"))
       it("a node's (first) seed 10", () => {})`
-    const { sh, stdout } = gate(tests, { SHARE: "7" })
+    const { sh, stdout } = gate(tests, { PROPERTY_SEED: "7" })
     const [, command] = /^To repeat a failure: (.*)$/m.exec(stdout)!
     assert.match(sh(command!).stdout, /Tests +1 failed \| 1 skipped/)
   })

@@ -1,7 +1,7 @@
 /**
  * Vitest's reporter for the gate. It names every skipped test, and prints each failure with the command that repeats it.
- * It appends the failures to the file that `GATE_FAILURES` names, and the time of each project to the file that
- * `GATE_TIMES` names. With `CI=true`, a skipped test fails the run.
+ * It appends the failures to the file that `GATE_FAILURES` names, and the time of each test file to the file that
+ * `GATE_FILE_TIMES` names. With `CI=true`, a skipped test fails the run.
  */
 import { appendFileSync } from "node:fs"
 import type { Reporter, SerializedError, TestCase, TestModule } from "vitest/node"
@@ -28,7 +28,7 @@ export default class GateReporter implements Reporter {
     ].join("")
     process.stdout.write(failures)
     appendTo("GATE_FAILURES", failures)
-    appendTo("GATE_TIMES", timesOf(modules))
+    appendTo("GATE_FILE_TIMES", modules.map(timeOf).join(""))
   }
 }
 
@@ -50,7 +50,9 @@ const reasonToSkip = ({ name }: TestCase): string | undefined =>
 
 /** The command and the error of each failed test, or of the whole file if it failed outside of its tests. */
 const failuresOf = (module: TestModule): ReadonlyArray<string> => {
-  const variables = ["SHARE", "SINCE"].flatMap((name) => (process.env[name] ? `${name}=${process.env[name]} ` : []))
+  const variables = ["GATE", "PROPERTY_SEED", "SWEEP_SEEDS"].flatMap((name) =>
+    process.env[name] ? `${name}=${process.env[name]} ` : []
+  )
   const file = `${variables.join("")}npx vitest run --project ${module.project.name} ${module.relativeModuleId}`
   const tests = Array.from(module.children.allTests("failed"), (test) =>
     failure(`${file} -t ${quoted(patternOf(test.name))}`, test.result().errors ?? [])
@@ -80,15 +82,8 @@ const patternOf = (name: string): string => `${name.replaceAll(/[$()*+.?[\\\]^{|
 
 const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`
 
-/** A line for each project, with the seconds that its files took together. Two files run at once. */
-const timesOf = (modules: ReadonlyArray<TestModule>): string =>
-  Array.from(
-    Map.groupBy(modules, ({ project }) => project.name),
-    ([name, files]) => {
-      const millis = files.reduce(
-        (sum, file) => sum + file.diagnostic().collectDuration + file.diagnostic().duration,
-        0
-      )
-      return `${Math.round(millis / 1000)}   project ${name}, the sum of ${files.length} files\n`
-    }
-  ).join("")
+/** A line with the seconds that a file took, and its name. */
+const timeOf = (module: TestModule): string => {
+  const { collectDuration, duration } = module.diagnostic()
+  return `${Math.round((collectDuration + duration) / 1000)} ${module.relativeModuleId}\n`
+}

@@ -47,7 +47,7 @@ node=$kit/node/node
 cp -L "$home/node/node_modules/node/bin/node" "$node"
 cp -r "$(dirname "$(readlink -f "$(command -v npm)")")/.." "$kit/npm"
 dpkg -L bash coreutils diffutils findutils grep gzip sed tar | grep -E '^(/usr)?/bin/.' | xargs cp -Ln -t "$kit/bin" "$(command -v awk)"
-{ ldd "$kit"/bin/* "$node" 2>/dev/null || true; } | awk '$3 ~ /^\// { print $3 }' | sort -u | xargs cp -L -t "$kit/lib"
+{ ldd "$kit"/bin/* "$node" 2>/dev/null || true; } | awk '$3 ~ /^\// && !seen[$1]++ { print $3 }' | xargs cp -L -t "$kit/lib"
 cp -L "$libraries"/{ld-linux-*,libdl.so.2,libpthread.so.0,librt.so.1,libutil.so.1} "$kit/lib"
 # As in nixpkgs, these programs have their own loader, and a binary from npm finds none. Scripts need no patch.
 for program in "$kit"/bin/* "$node"; do

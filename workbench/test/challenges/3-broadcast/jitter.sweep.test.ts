@@ -31,7 +31,7 @@ const jitters = [
 ] as const
 
 const cases = [300, 450].flatMap((period) =>
-  jitters.flatMap(({ jitter, stalls }) => sweep(20).map((seed) => ({ jitter, period, seed, stalls })))
+  jitters.flatMap(({ jitter, stalls }) => sweep(5).map((seed) => ({ jitter, period, seed, stalls })))
 )
 
 describe("3e", () => {

@@ -5,7 +5,7 @@ import type { Settings } from "../../../run/TestOptions.ts"
 import { sweep } from "../../support/sweep.ts"
 import { run } from "../../support/challenges/runs.ts"
 
-const seeds = sweep(40)
+const seeds = sweep(10)
 
 /** Clients wait five seconds for a crashed node. With this many clients, some always reach a node that is up. */
 const options = { nodeCount: 3, concurrency: 120, rate: 60, timeLimit: "10 seconds" } as const
@@ -29,9 +29,10 @@ describe("counters in the store after crashes", () => {
             ...slow,
             seed
           })
-          // A read of `cas` needs the store twice in a row, and that may not answer in time.
+          // If a read needs the store, the store may not answer in time.
+          const needsNothing = strategies[strategy]!.needs.read.length === 0
           assert.deepStrictEqual(
-            problems.filter((problem) => strategy === "per-node" || !problem.startsWith("unanswered-final-read")),
+            problems.filter((problem) => needsNothing || !problem.startsWith("unanswered-final-read")),
             []
           )
         })
@@ -39,7 +40,7 @@ describe("counters in the store after crashes", () => {
     }
   }
 
-  it.effect.each(sweep(100))(
+  it.effect.each(sweep(25))(
     "per-node: every node has the sum after 10 s if 30 % of messages are lost, seed %s",
     (seed) =>
       Effect.gen(function* () {

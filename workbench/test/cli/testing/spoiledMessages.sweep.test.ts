@@ -17,12 +17,10 @@ layer(NodeServices.layer, { excludeTestServices: true })("a node of any workload
     })
   )
 
-  it.effect.each(sweep(100, ["4", "5", "9", "29", "32", "42", "70"]))(
-    "causes no internal error with the spoiled messages of seed %s",
-    (seed) =>
-      Effect.gen(function* () {
-        const { problems } = yield* SpoiledRun.run(Number(seed), yield* temporaryDirectory)
-        assert.deepStrictEqual(problems, [])
-      })
+  it.effect.each(sweep(100))("causes no internal error with the spoiled messages of seed %s", (seed) =>
+    Effect.gen(function* () {
+      const { problems } = yield* SpoiledRun.run(Number(seed), yield* temporaryDirectory)
+      assert.deepStrictEqual(problems, [])
+    })
   )
 })

@@ -1,12 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
 import { Worker } from "node:worker_threads"
+import { sweep } from "../../support/sweep.ts"
 import { type Design, designs } from "./designs.ts"
 
 /** Runs all tests of some designs in a new thread. */
 const problemsOf = (some: ReadonlyArray<Design>): Effect.Effect<unknown> =>
   Effect.callback((resume) => {
-    const thread = new Worker(new URL("thread.ts", import.meta.url), { workerData: some })
+    const thread = new Worker(new URL("thread.ts", import.meta.url), { workerData: { designs: some, seeds: sweep(1) } })
     thread.on("message", (problems) => resume(Effect.succeed(problems)))
     thread.on("error", (error) => resume(Effect.die(error)))
     return Effect.promise(() => thread.terminate())
