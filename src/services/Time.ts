@@ -50,15 +50,26 @@ export const punctual = <Output, Input, Env>(
         const time = Math.abs(now - expected) <= tolerance ? expected : now
         return Effect.map(step(time, input), ([output, delay]): [Output, Duration.Duration] => {
           const millis = Duration.toMillis(delay)
-          due = time + millis
+          due = endOfDelay(time, millis)
           tolerance = Math.min(Math.max(millis / 2, toleranceMillis.minimum), toleranceMillis.maximum)
-          // Timers count whole milliseconds. The remainder is carried over, since `due` is exact.
+          // Timers count whole milliseconds. The remainder is carried over in `due`.
           const late = Math.trunc(now - time)
           return [output, late === 0 ? delay : Duration.millis(Math.max(millis - late, millis / 2))]
         })
       }
     })
   )
+
+/**
+ * Adds a delay to a time, and never rounds down. Otherwise `Schedule.fixed(1000 / 30)` would wake just before the end
+ * of its interval, and get an extra step for the rest. An exact sum stays exact, which `Schedule.upTo` needs.
+ */
+const endOfDelay = (time: number, millis: number): number => {
+  // A `Duration` counts whole nanoseconds, so a delay that needs all those digits has probably lost a fraction of one.
+  const delay = Math.round(millis * 1e6) % 1_000 === 0 ? millis : millis + 1e-6
+  const end = time + delay
+  return end - time < delay ? end + Math.abs(end) * Number.EPSILON : end
+}
 
 /**
  * A timer counts as punctual if it is off by at most half of its delay, within these bounds. Node's timers fire up to a

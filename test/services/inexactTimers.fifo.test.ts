@@ -1,6 +1,7 @@
 /** A schedule must mean the same if timers fire a little early or late, and must go on after a pause of the process. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
+import { TestClock } from "effect/testing"
 import * as Time from "../../src/services/Time.ts"
 import { Timers } from "../../src/services/Timers.ts"
 import { inexactTimers, maxOffMillis, timesOfCall, timesOn } from "../support/services/inexactClock.ts"
@@ -40,6 +41,28 @@ describe.each(users)("$user", ({ timesOf }) => {
         assert.lengthOf(seen, exact.length)
         seen.forEach((time, index) => assert.closeTo(time, exact[index]!, maxOffMillis))
       })
+    )
+  })
+
+  describe.each([0, Date.UTC(2026, 0)])("that begins at the time %d", (start) => {
+    const timesFromStart = (schedule: Schedule.Schedule<unknown>) =>
+      Effect.andThen(
+        TestClock.setTime(start),
+        timesOf(schedule, () => 0)
+      )
+
+    it.effect.each([1_000 / 30, 1_000 / 7, 100.1, 62.5])("has one step in each fixed interval of %d ms", (millis) =>
+      Effect.gen(function* () {
+        const times = yield* timesFromStart(Schedule.upTo(Schedule.fixed(millis), { times: 12 }))
+        assert.isAtLeast(times.length, 12)
+        times.slice(1).forEach((time, index) => assert.closeTo(time - times[index]!, millis, 0.01))
+      })
+    )
+
+    it.effect("keeps the step that begins exactly at the end of a duration", () =>
+      Effect.map(timesFromStart(Schedule.upTo(Schedule.spaced(62.5), { duration: 250 })), (times) =>
+        assert.strictEqual(times.at(-1), 312.5)
+      )
     )
   })
 
