@@ -34,24 +34,34 @@ const isReserved = Schema.is(Reserved)
 
 /**
  * Makes a body of an encoded payload and the reserved keys that its sender sets. A key that is set to `undefined` must
- * stay absent. Throws if a field of the payload's schema has another value under such a key, since it would be lost.
+ * stay absent. Throws if a field of the payload's schema would be lost: because such a key has another value, or because
+ * the field is named like an id and is no integer, so that the receiver would drop the whole message.
  */
 export const bodyOf = (schema: Schema.Top, payload: Payload, reserved: ReservedKeys): Body => {
   const body: Record<string, unknown> = { ...payload }
-  for (const key in reserved) {
-    const value = reserved[key as keyof ReservedKeys]
-    if (payload[key] !== undefined && payload[key] !== value && hasField(schema, key)) {
-      throw lostField(reserved.type, key, payload[key])
+  for (const key of reservedKeys) {
+    const [field, isSet] = [payload[key], key in reserved]
+    if (field !== undefined && (isSet ? field !== reserved[key] : !isMessageId(field)) && hasField(schema, key)) {
+      throw lostField(reserved.type, key, field)
     }
-    if (value !== undefined) {
-      body[key] = value
+    if (reserved[key] !== undefined) {
+      body[key] = reserved[key]
+    } else if (isSet && field !== undefined) {
+      delete body[key]
     }
   }
   return body as Body
 }
 
-/** A struct without fields keeps all keys of a body. So a payload that is passed on may have the reserved ones too. */
-const hasField = (schema: Schema.Top, key: string): boolean => {
+const reservedKeys = ["type", "msg_id", "in_reply_to"] as const
+
+const isMessageId = Schema.is(MessageId)
+
+/**
+ * Whether a payload's schema names a field. A struct without fields keeps all keys of a body, so a payload that is
+ * passed on may have the reserved keys although its schema does not name them.
+ */
+export const hasField = (schema: Schema.Top, key: string): boolean => {
   const encoded = SchemaAST.toEncoded(schema.ast)
   return SchemaAST.isObjects(encoded) && encoded.propertySignatures.some(({ name }) => name === key)
 }

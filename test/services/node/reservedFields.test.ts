@@ -1,7 +1,9 @@
 /** A payload shares its body with the keys of the protocol, so a field with one of their names could be overwritten. */
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Context, Effect, Exit, Schema } from "effect"
+import { Cause, Context, Effect, Exit, Layer, Schema } from "effect"
 import { Node, NodeId, OneWay, Rpc, RpcError } from "../../../src/index.ts"
+import { pass, withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 
 const peer = NodeId.make("n0")
@@ -35,6 +37,58 @@ describe("a field with the name of a reserved key", () => {
         type: "good"
       })
       assert.include(defectOf(yield* Effect.exit(send)), 'the field "type" of news')
+    })
+  )
+
+  it.effect.each(["msg_id", "in_reply_to"])("makes the sender of a one-way message die if it is a text: %s", (field) =>
+    Effect.gen(function* () {
+      const Post = OneWay.make("post", { [field]: Schema.String })
+      const send = (yield* startCaller).caller.send(Post, peer, { [field]: "m-1" })
+      assert.include(defectOf(yield* Effect.exit(send)), `the field "${field}" of post would lose its value "m-1"`)
+    })
+  )
+
+  it.effect.each(["msg_id", "in_reply_to"])("reaches the receiver of a one-way message as an integer: %s", (field) =>
+    Effect.gen(function* () {
+      const [Go, Post] = [Rpc.make("go"), OneWay.make("post", { [field]: Schema.Int })]
+      const received: Array<unknown> = []
+      const layer = Layer.merge(
+        Node.serve(Go, () => Node.use(({ send }) => Effect.as(send(Post, peer, { [field]: 7 }), {}))),
+        Layer.effectDiscard(Node.use(({ receive }) => receive(Post, (post) => Effect.sync(() => received.push(post)))))
+      )
+      const cluster = yield* TestCluster.start(layer)
+      yield* cluster.call("n1", Go, {})
+      yield* pass("10 millis")
+      assert.deepStrictEqual(received, [{ [field]: 7 }])
+    })
+  )
+
+  it.effect("is not assumed in a reply whose type also has a receiver", () =>
+    Effect.gen(function* () {
+      const { caller } = yield* startCaller
+      yield* caller.receive(OneWay.make("acquire_ok"), () => Effect.void)
+      assert.isTrue(yield* withTime(Effect.isSuccess(caller.call(Rpc.make("acquire"), peer, {}))))
+    })
+  )
+
+  it.effect("turns a reply into a crash that names it, if its msg_id is a text", () =>
+    Effect.gen(function* () {
+      const Enqueue = Rpc.make("enqueue", { reply: { msg_id: Schema.String } })
+      const node = yield* TestNode.start(Node.serve(Enqueue, () => Effect.succeed({ msg_id: "m-1" })))
+      assert.include((yield* Effect.flip(node.call(Enqueue, {}))).text, 'the field "msg_id" of enqueue_ok')
+    })
+  )
+
+  it.effect("is left out of a request that passes a reply without fields on", () =>
+    Effect.gen(function* () {
+      const Acquire = Rpc.make("acquire")
+      const { caller, node } = yield* startCaller
+      yield* withTime(Effect.flatMap(caller.call(Acquire, peer, {}), (reply) => caller.call(Acquire, peer, reply)))
+      const requests = node.sent.filter(({ body }) => body.type === "acquire")
+      assert.deepStrictEqual(
+        requests.map(({ body }) => "in_reply_to" in body),
+        [false, false]
+      )
     })
   )
 
