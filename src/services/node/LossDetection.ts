@@ -2,11 +2,13 @@
  * The rule that keeps retransmissions from filling a slow link.
  *
  * A call resends its request at every step of its schedule, if the request is short and the retransmissions in flight
- * to its receiver are within a budget. Otherwise the call _holds back_: it sends a short probe instead, and resends
- * once a later call has been answered, which shows a loss as in TCP's RACK-TLP (RFC 8985).
+ * to its receiver are within a budget. A retransmission is _in flight_ until a call that began after it has been
+ * answered. The rule measures no time, so it works the same on a distant link as on a near one.
  *
- * A retransmission is _in flight_ until a call that began after it has been answered. The rule measures no time, so it
- * works the same on a distant link as on a near one.
+ * Otherwise the call _holds back_. It resends once a later request has been answered, which shows a loss as in TCP's
+ * RACK-TLP (RFC 8985). If there is no such request, the call sends a short probe as one. While the receiver is silent,
+ * its calls share their probes: one call probes, and the others wait. A reply to the probe that shows a loss wakes them
+ * all, and they decide again, since they may have no further step.
  */
 import type { NodeLimits } from "../shared/NodeLimits.ts"
 
@@ -68,15 +70,15 @@ export interface Call {
 
 export type Decision = "Send" | "Probe" | "Wait"
 
-/** Decides what a call does at a step of its schedule, other than the first. */
+/** Decides what a call does at a step of its schedule other than the first, or when a shared probe wakes it. */
 export const decide = (call: Call, cost: Cost, receiver: Receiver): readonly [Decision, Receiver] => {
   if (!cost.isLong && chargeOf(call, cost, receiver) <= cost.budget) {
     return ["Send", receiver]
   }
   // A later reply shows that the request has left the link, but its handler may only be slow. So a long call asks.
-  const hasLeftLink = receiver.newestAnswered >= call.firstLaterId
+  const hasLeft = hasLeftLink(call, receiver)
   const asks = cost.isLong && cost.reportsHandlers
-  if (hasLeftLink && !asks) {
+  if (hasLeft && !asks) {
     return ["Send", receiver]
   }
   if (call.steps >= receiver.maxSteps) {
@@ -84,9 +86,12 @@ export const decide = (call: Call, cost: Cost, receiver: Receiver): readonly [De
     return ["Send", { ...receiver, maxSteps: 2 * receiver.maxSteps }]
   }
   // While the receiver stays silent, its calls share their probes.
-  const isShared = receiver.probes > call.probes && !(asks && (hasLeftLink || call.steps === 0))
+  const isShared = receiver.probes > call.probes && !(asks && (hasLeft || call.steps === 0))
   return isShared ? ["Wait", receiver] : ["Probe", { ...receiver, probes: receiver.probes + 1 }]
 }
+
+/** Whether the receiver has answered a request that was sent after the call's last transmission. */
+export const hasLeftLink = (call: Call, receiver: Receiver): boolean => receiver.newestAnswered >= call.firstLaterId
 
 /**
  * The characters that count against the budget. While replies are prompt, a call's own latest retransmissions are free,

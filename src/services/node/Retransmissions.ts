@@ -1,5 +1,5 @@
 /** Sends the request and the probes of one call, as `LossDetection` decides. */
-import { Deferred, Effect, MutableRef } from "effect"
+import { Deferred, Effect, type Latch, MutableRef } from "effect"
 import type { Body, MessageId } from "../../protocol/Message.ts"
 import * as LossDetection from "./LossDetection.ts"
 import { maxOpenProbes, resendProbeAfter, showsLoss, twoProbes } from "./Probe.ts"
@@ -15,6 +15,8 @@ export interface Retransmissions {
 /** The requests of a node to one receiver. */
 export interface Link {
   readonly receiver: MutableRef.MutableRef<LossDetection.Receiver>
+  /** Released whenever the reply to a probe shows a loss, which wakes the calls that share that probe. */
+  readonly lossShown: Latch.Latch
   /** The id that the node's next request will have. */
   nextId(): number
   /** Returns the id for a new request, whose reply completes `reply` until the id is closed. */
@@ -84,22 +86,50 @@ export const begin = (
     if (call === undefined || cost === undefined || probing === undefined) {
       return transmit()
     }
-    const [decision, receiver] = LossDetection.decide(call, cost, link.receiver.current)
-    MutableRef.set(link.receiver, receiver)
-    call = { ...call, steps: call.steps + 1, probes: receiver.probes }
+    const decision = decide(call, cost)
+    call = { ...call, steps: call.steps + 1, probes: link.receiver.current.probes }
     return decision === "Send"
       ? transmit()
-      : Effect.andThen(decision === "Probe" ? probe(probing, cost) : Effect.void, watchProbes)
+      : Effect.forkChild(holdBack(decision, call, cost, probing), { startImmediately: true })
   }
 
-  /** Acts on the first reply to a probe, if it comes during this step. */
-  const watchProbes = (): Effect.Effect<unknown> =>
-    probes === undefined
-      ? Effect.void
-      : Deferred.await(probes.firstReply).pipe(
-          Effect.flatMap((body) => (showsLoss(body) ? transmit() : Effect.sync(renew))),
-          Effect.forkChild
-        )
+  const decide = (call: LossDetection.Call, cost: LossDetection.Cost): LossDetection.Decision => {
+    const [decision, receiver] = LossDetection.decide(call, cost, link.receiver.current)
+    MutableRef.set(link.receiver, receiver)
+    return decision
+  }
+
+  /** Holds the request back until the reply to a probe arrives. The end of the step interrupts this. */
+  const holdBack = (
+    decision: "Probe" | "Wait",
+    call: LossDetection.Call,
+    cost: LossDetection.Cost,
+    probing: Probing
+  ): Effect.Effect<void> => {
+    if (decision === "Probe") {
+      return Effect.andThen(probe(probing, cost), Effect.flatMap(ownReply, onProbeReply))
+    }
+    return Effect.flatMap(Effect.raceFirst(ownReply, sharedLoss(call)), (body) => {
+      if (body !== undefined) {
+        return onProbeReply(body)
+      }
+      // Another call's probe cannot tell whether this call's handler is slow, so a long call may still have to ask.
+      const next = decide(call, cost)
+      return next === "Send" ? transmit() : holdBack(next, call, cost, probing)
+    })
+  }
+
+  /** Waits for the first reply to the call's own probes, also to those of earlier steps. */
+  const ownReply = Effect.suspend(() => (probes === undefined ? Effect.never : Deferred.await(probes.firstReply)))
+
+  /** Waits until another call's probe shows a loss, and the call's request has left the link. */
+  const sharedLoss = (call: LossDetection.Call): Effect.Effect<undefined> =>
+    Effect.flatMap(link.lossShown.await, () =>
+      LossDetection.hasLeftLink(call, link.receiver.current) ? Effect.undefined : sharedLoss(call)
+    )
+
+  const onProbeReply = (body: Body): Effect.Effect<void> =>
+    showsLoss(body) ? Effect.andThen(link.lossShown.release, transmit) : Effect.sync(renew)
 
   return {
     attempt: Effect.andThen(Effect.suspend(step), Deferred.await(reply)),
