@@ -167,11 +167,11 @@ describe("a call with a schedule", () => {
   const schedule = Schedule.spaced("500 millis")
 
   /** A cluster in which a client's request to n0 makes it call n1. The handler is slow for requests of even length. */
-  const start = Effect.fnUntraced(function* (handlerMillis: number, speed?: number, latency = 0) {
+  const start = Effect.fnUntraced(function* (handlerMillis: number, speed?: number, latency = 0, steps = schedule) {
     const layer = Layer.merge(
       Node.serve(Long, ({ text }) => Effect.as(Effect.sleep(text.length % 2 === 0 ? handlerMillis : 0), {})),
       Node.serve(Ping, ({ number }) =>
-        Node.use((node) => node.call(Long, NodeId.make("n1"), { text: "x".repeat(number) }, { schedule }))
+        Node.use((node) => node.call(Long, NodeId.make("n1"), { text: "x".repeat(number) }, { schedule: steps }))
       )
     )
     const cluster = yield* TestCluster.start(layer, { latency, ...(speed && { speed }) })
@@ -256,6 +256,21 @@ describe("a call with a schedule", () => {
       yield* cluster.lose(({ body }) => body.type === "long" && transmissions() === 2)
       const [took] = yield* Effect.timed(cluster.call("n0", Ping, { number: length + 1 }))
       assert.isAtMost(Duration.toMillis(took), 1_000)
+    })
+  )
+
+  it.effect.each([5_000, 30_000])("resends %i lost characters at its last step, although it shares a probe", (length) =>
+    Effect.gen(function* () {
+      const threeSteps = Schedule.upTo(schedule, { times: 3 })
+      const { cluster } = yield* start(0, undefined, 1, threeSteps)
+      const healed = (yield* Clock.currentTimeMillis) + 900
+      const clock = yield* Clock.Clock
+      yield* cluster.lose(({ dest }) => dest === "n1" && clock.currentTimeMillisUnsafe() < healed)
+      const replies = yield* atOnce(Array.replicate(cluster.node("n0").ask({ type: "ping", number: length }), 5))
+      assert.deepStrictEqual(
+        replies.map(({ type }) => type),
+        Array.replicate("ping_ok", 5)
+      )
     })
   )
 

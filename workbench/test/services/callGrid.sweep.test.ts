@@ -2,8 +2,7 @@
 import { readFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as Share from "../gate/Share.ts"
-import { conditions, nameOf, run, speedOf, variants } from "../support/services/CallGrid.ts"
+import { conditions, nameOf, run, speedOf, variantsOf } from "../support/services/CallGrid.ts"
 
 const bounds = new Map(
   readFileSync(`${import.meta.dirname}/callGrid.txt`, "utf8")
@@ -14,31 +13,58 @@ const bounds = new Map(
 )
 
 const cells = conditions.flatMap((condition) =>
-  variants.map((variant, index) => {
+  variantsOf(condition).map((variant, index) => {
     const [floor, ceiling] = bounds.get(nameOf(condition))![index]!
     const name = `${nameOf(condition)}, to a ${variant.receiver}, ${variant.schedule}`
     return { name, condition, variant, floor: floor!, ceiling: ceiling! }
   })
 )
 
-/** Neighbouring cells are alike, so the short gate takes its tenth from all over the grid. */
-const spread = cells.map((_, index) => cells[(index * 59) % cells.length]!)
+const manual = readFileSync(`${import.meta.dirname}/../../../docs/limits.md`, "utf8").replaceAll(/\s+/g, " ")
+
+/** The figures in the manual's sentence that has this form, with `#` in place of each figure. */
+const figuresOf = (sentence: string) => {
+  const match = new RegExp(sentence.replaceAll("#", "([\\d,.]+)")).exec(manual)
+  assert.isNotNull(match, `the manual says: ${sentence}`)
+  return match!.slice(1).map((figure) => Number(figure.replace(",", "")))
+}
+
+const min = (figures: ReadonlyArray<number>) => Math.min(...figures)
+const max = (figures: ReadonlyArray<number>) => Math.max(...figures)
 
 describe("the grid of calls", () => {
-  it("has bounds for exactly its cells, and runs each of them", () => {
+  it("has bounds for exactly its cells, as many as the manual says", () => {
     assert.deepStrictEqual([...bounds.keys()], conditions.map(nameOf))
-    assert.sameMembers(spread, cells)
+    assert.deepStrictEqual(figuresOf("A grid of # conditions"), [cells.length])
   })
 
-  it("holds from the slowest link on that the manual names", () => {
-    const manual = readFileSync(`${import.meta.dirname}/../../../docs/limits.md`, "utf8")
-    const slowest = Number(/links of at least ([\d,]+)\scharacters/.exec(manual)![1]!.replace(",", ""))
-    const limited = cells.filter(({ condition }) => speedOf(condition) >= slowest && condition.link !== undefined)
-    assert.strictEqual(Math.min(...limited.map(({ condition }) => speedOf(condition))), slowest)
-    assert.isAtLeast(Math.min(...limited.map(({ floor }) => floor)), 85)
+  it("has the manual's share of successful calls in every cell that meets its conditions, up to their limits", () => {
+    const [share, speed, hop, loss] = figuresOf(
+      "at least # % of the calls succeed within 10 s if they are resent about every 300 ms for 4 s or longer, " +
+        "the handler replies at once, the link carries twice their load and at least # characters a second, " +
+        "a hop takes at most # ms, and at most # % of the messages are lost"
+    )
+    const meeting = cells.filter(
+      ({ condition, variant }) =>
+        ["bounded", "endless"].includes(variant.schedule) &&
+        !condition.slowHandler &&
+        (condition.link ?? Infinity) >= 2 &&
+        speedOf(condition) >= speed! &&
+        condition.hop <= hop! &&
+        condition.loss <= loss!
+    )
+    assert.isAtLeast(min(meeting.map(({ floor }) => floor)), share!)
+    assert.strictEqual(min(meeting.map(({ condition }) => speedOf(condition))), speed)
+    assert.strictEqual(max(meeting.map(({ condition }) => condition.hop)), hop)
+    assert.strictEqual(max(meeting.map(({ condition }) => condition.loss)), loss)
   })
 
-  for (const { ceiling, condition, floor, name, variant } of Share.tenth(Share.current, spread)) {
+  it("has the manual's lowest share of successful calls for a slow handler or a distant receiver", () => {
+    const slow = cells.filter(({ condition }) => condition.slowHandler || condition.hop === 1_000)
+    assert.deepStrictEqual(figuresOf("as few as # % succeed"), [min(slow.map(({ floor }) => floor))])
+  })
+
+  for (const { ceiling, condition, floor, name, variant } of cells) {
     it.live(`keeps its bounds with ${name}`, () =>
       Effect.map(run(condition, variant, "1"), ({ sent, succeeded }) => {
         assert.isAtLeast(succeeded, floor, "the percentage of calls that succeed")

@@ -20,9 +20,13 @@ export interface Conditions {
   readonly silence?: true
   /** The receiver takes 2.5 s for each request. A node still answers probes at once, but a store does not. */
   readonly slowHandler?: true
+  /** Only one second's calls are made, with schedules of few steps. All messages are lost for the first milliseconds. */
+  readonly outage?: number
+  /** These calls all begin at the same time. */
+  readonly atOnce?: true
 }
 
-export const conditions: ReadonlyArray<Conditions> = Array.cartesian(
+const steadyLoads: ReadonlyArray<Conditions> = Array.cartesian(
   [20, 1_000, 5_000, 30_000],
   Array.cartesian([5, 200, 1_000], [0, 30])
 ).flatMap(([length, [hop, loss]]) => {
@@ -36,8 +40,25 @@ export const conditions: ReadonlyArray<Conditions> = Array.cartesian(
   )
 })
 
-export const nameOf = ({ hop, length, link, loss, rate, silence, slowHandler }: Conditions): string =>
-  [`${length} chars`, `${rate}/s`, `hop ${hop}`, `loss ${loss}`, link && `link x${link}`]
+/** Each of these loads is past the budget for retransmissions, so most of its calls hold back. */
+const bursts: ReadonlyArray<Conditions> = [
+  { length: 20, rate: 200 },
+  { length: 1_000, rate: 20 },
+  { length: 5_000, rate: 5 },
+  { length: 30_000, rate: 5 }
+].flatMap((load) =>
+  Array.cartesian([5, 200], [50, 1_500]).flatMap(([hop, outage]) =>
+    [{}, { atOnce: true as const }, { atOnce: true as const, link: 2 }].map((more) =>
+      Object.assign({ hop, loss: 0, outage }, load, more)
+    )
+  )
+)
+
+export const conditions: ReadonlyArray<Conditions> = [...steadyLoads, ...bursts]
+
+export const nameOf = ({ atOnce, hop, length, link, loss, outage, rate, silence, slowHandler }: Conditions): string =>
+  [`${length} chars`, atOnce ? `${rate} at once` : `${rate}/s`, `hop ${hop}`]
+    .concat(outage ? `outage ${outage}` : `loss ${loss}`, link && `link x${link}`)
     .concat(silence && "silence", slowHandler && "slow handler")
     .filter(Boolean)
     .join(", ")
@@ -49,7 +70,9 @@ const envelope = 80
 
 const schedules = {
   bounded: Schedule.spaced("300 millis").pipe(Schedule.upTo({ times: 14 }), Schedule.jittered),
-  endless: Policy.resendUntilAnswered
+  endless: Policy.resendUntilAnswered,
+  "two steps": Schedule.recurs(2),
+  "three steps": Schedule.exponential("1 second").pipe(Schedule.upTo({ times: 3 }))
 }
 
 export interface Variant {
@@ -57,12 +80,13 @@ export interface Variant {
   readonly schedule: keyof typeof schedules
 }
 
-export const variants: ReadonlyArray<Variant> = [
-  { receiver: "node", schedule: "bounded" },
-  { receiver: "node", schedule: "endless" },
-  { receiver: "store", schedule: "bounded" },
-  { receiver: "store", schedule: "endless" }
-]
+/** The columns of a row of the grid. */
+export const variantsOf = ({ outage }: Conditions): ReadonlyArray<Variant> =>
+  Array.cartesianWith(
+    ["node", "store"] as const,
+    outage ? (["two steps", "three steps"] as const) : (["bounded", "endless"] as const),
+    (receiver, schedule) => ({ receiver, schedule })
+  )
 
 export interface Result {
   /** The percentage of the counted calls that are answered within `deadlineSeconds`. */
@@ -71,7 +95,6 @@ export interface Result {
   readonly sent: number
 }
 
-const countedCalls = 200
 const deadlineSeconds = 10
 
 /** As long as the request to a store, so that both kinds of receiver get the same load. */
@@ -93,8 +116,9 @@ export const run = (cell: Conditions, { receiver, schedule }: Variant, seed: str
       const { body, src } = message
       const length = envelope + (body["value"] === request.value ? cell.length : 20)
       const isSilenced = cell.silence && src === dest && seconds() > 2 && seconds() < 10
+      const isCut = 1_000 * seconds() < (cell.outage ?? 0)
       sent += src === "n0" && message.dest === dest ? length : 0
-      if (inputs.has(message.dest) && !isSilenced && chance.nextDoubleUnsafe() >= cell.loss / 100) {
+      if (inputs.has(message.dest) && !isSilenced && !isCut && chance.nextDoubleUnsafe() >= cell.loss / 100) {
         const end = Math.max(seconds(), busyUntil.get(src) ?? 0) + length / speedOf(cell)
         busyUntil.set(src, end)
         time.after((end - seconds()) * 1e9 + cell.hop * 1e6, () => inputs.get(message.dest)!(message))
@@ -122,6 +146,7 @@ export const run = (cell: Conditions, { receiver, schedule }: Variant, seed: str
       )
     })
 
+    const countedCalls = cell.outage ? cell.rate : 200
     const uncounted = cell.silence ? 25 * cell.rate : 0
     const calls = uncounted + countedCalls
     const load = Effect.gen(function* () {
@@ -133,7 +158,7 @@ export const run = (cell: Conditions, { receiver, schedule }: Variant, seed: str
         const due = seconds() + deadlineSeconds
         const count = Effect.sync(() => (succeeded += index >= uncounted && seconds() <= due ? 1 : 0))
         yield* Effect.forkDetach(Effect.ignore(Effect.andThen(call, count)))
-        yield* Effect.sleep(1_000 / cell.rate)
+        yield* cell.atOnce ? Effect.void : Effect.sleep(1_000 / cell.rate)
       }
     })
 
