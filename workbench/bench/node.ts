@@ -10,7 +10,8 @@ import { Command, Flag } from "effect/cli"
 import * as Text from "../plan/Text.ts"
 import { latency, perSecond } from "./node/latency.ts"
 import { startAndEnd, type StartAndEnd } from "./node/startAndEnd.ts"
-import { absentSubjects, subjects, transactional } from "./node/subjects.ts"
+import { clients, storeReads } from "./node/storeReads.ts"
+import { absentSubjects, storeReaders, subjects, transactional } from "./node/subjects.ts"
 import { type Cost, echo, throughput, transaction, withRequests } from "./node/throughput.ts"
 import { summary } from "./Summary.ts"
 
@@ -53,6 +54,16 @@ export const node = Command.make(
       )
     )
 
+    const reads = yield* takeTurns(runs, storeReaders, (subject) => storeReads(subject, requests))
+    const ours = summary(wallSeconds(reads[0]!)).median
+    yield* Console.log(`\n${requests} requests that each read a store, from ${clients} clients that wait for replies\n`)
+    yield* Console.log(
+      Text.table(
+        ["", "s: min/median/max", "requests/s", "CPU s: min/median/max", "times the first"],
+        reads.map((times, i) => [storeReaders[i]!.name].concat(describeTimes(times, requests, ours)))
+      )
+    )
+
     const latencies = yield* takeTurns(1, contestants, (subject) => latency(subject, seconds))
     yield* Console.log(`\n${perSecond} echo requests a second for ${seconds} s: from when each was due to its answer\n`)
     yield* Console.log(
@@ -77,7 +88,7 @@ export const node = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    "Throughput, latency, start-up and memory of `glomers node 1`, throughput of `glomers node 6a`"
+    "Throughput, latency, start-up and memory of `glomers node 1`, throughput of `glomers node 6a` and of reads of a store"
   )
 )
 

@@ -1,4 +1,4 @@
-/** Which echo nodes are measured. */
+/** Which nodes are measured. */
 import { fileURLToPath } from "node:url"
 import { Config, Effect, Option, String } from "effect"
 import { ChildProcess, ChildProcessSpawner } from "effect/process"
@@ -18,7 +18,7 @@ const goNode = "Maelstrom's Go library"
 const jsDemoPath = Config.option(Config.String("MAELSTROM_JS_ECHO"))
 const goNodePath = Config.option(Config.String("MAELSTROM_GO_ECHO"))
 
-/** An echo node of a file beside this one, under the Node that runs this. */
+/** The node in a file beside this one, under the Node that runs this. */
 const javaScript = (name: string, file: string): Subject => ({
   name: `${name}, Node ${process.version}`,
   command: process.execPath,
@@ -32,8 +32,14 @@ export const transactional: Subject = {
   args: [bundle, "node", "6a"]
 }
 
+/** The nodes that read a store for each request: ours, and one without any library. */
+export const storeReaders: ReadonlyArray<Subject> = [
+  javaScript("glomers", "storeReader.ts"),
+  javaScript("plain JavaScript", "plainStoreReader.mjs")
+]
+
 /**
- * The nodes to measure: ours on this Node and on the system's Node if that differs, a minimal node without any library,
+ * The echo nodes to measure: ours on this Node and on the system's Node if that differs, a minimal node without any library,
  * and the nodes that were given.
  */
 export const subjects = Effect.gen(function* () {

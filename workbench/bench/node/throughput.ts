@@ -4,11 +4,11 @@ import { ChildProcess, ChildProcessSpawner } from "effect/process"
 import type { Subject } from "./subjects.ts"
 
 /** A node did not answer every request. */
-class LostReplies extends Schema.TaggedError<LostReplies>()("LostReplies", {
+export class LostReplies extends Schema.TaggedError<LostReplies>()("LostReplies", {
   subject: Schema.String,
   count: Schema.Int
 }) {
-  override readonly message = `${this.subject} wrote ${this.count} lines`
+  override readonly message = `${this.subject} gave only ${this.count} replies`
 }
 
 /** The body of the request with this number, without its `msg_id`. */
@@ -57,14 +57,19 @@ export const throughput = Effect.fnUntraced(function* (subject: Subject, file: s
   const [duration, output] = yield* Effect.timed(
     spawner.string(ChildProcess.make("sh", ["-c", script, file, subject.command, ...subject.args]))
   )
-  // `times` prints the user and system time of the shell, and then those of its children, such as `0m1.25s 0m0.10s`.
-  const [lines, _ofShell, ofChildren = ""] = output.trim().split("\n")
-  if (Number(lines) !== count + 1) {
-    return yield* new LostReplies({ subject: subject.name, count: Number(lines) })
+  const lines = Number.parseInt(output, 10)
+  if (lines !== count + 1) {
+    return yield* new LostReplies({ subject: subject.name, count: lines })
   }
-  const cpuSeconds = [...ofChildren.matchAll(/(\d+)m([\d.]+)s/g)].reduce(
-    (sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds),
-    0
-  )
-  return { duration, cpuSeconds } satisfies Cost
+  return { duration, cpuSeconds: cpuSecondsOf(output) } satisfies Cost
 })
+
+/** The last line of the shell's `times` has the user and system time of its children, such as `0m1.25s 0m0.10s`. */
+export const cpuSecondsOf = (output: string): number =>
+  [
+    ...output
+      .trim()
+      .split("\n")
+      .at(-1)!
+      .matchAll(/(\d+)m([\d.]+)s/g)
+  ].reduce((sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds), 0)
