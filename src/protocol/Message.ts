@@ -34,8 +34,8 @@ const isReserved = Schema.is(Reserved)
 
 /**
  * Makes a body of an encoded payload and the reserved keys that its sender sets. A key that is set to `undefined` must
- * stay absent. Throws if a field of the payload's schema would be lost: because such a key has another value, or because
- * the field is named like an id and is no integer, so that the receiver would drop the whole message.
+ * stay absent. Throws if a field of the payload's schema would be lost: because such a key has another value, or
+ * because the field is named like an id and is no integer, so that the receiver would drop the whole message.
  */
 export const bodyOf = (schema: Schema.Top, payload: Payload, reserved: ReservedKeys): Body => {
   const body: Record<string, unknown> = { ...payload }

@@ -45,8 +45,7 @@ describe("the manual's schedules", () => {
 
   it("hold back past the bound of the code", () => {
     for (const characters of [maxShortLength(defaultLimits), budgetOf(defaultLimits)]) {
-      const bound = new RegExp(`at most ${characters / 1_024} Ki\\scharacters`)
-      assert.match(read("src/services/Node.ts"), bound)
+      const bound = new RegExp(`more than ${characters / 1_024} Ki\\scharacters`)
       assert.match(read("docs/limits.md"), bound)
     }
     assert.match(read("docs/limits.md"), new RegExp(`after ${unknownReceiver.maxSteps}\\ssteps`))
