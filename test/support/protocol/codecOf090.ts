@@ -49,7 +49,7 @@ const extrasOf = (ast: SchemaAST.AST, isOptionalField: boolean, seen: Set<Schema
 }
 
 /** Leaves out the fields that are `undefined`. */
-export const definedParts = (value: any): any => {
+const definedParts = (value: any): any => {
   if (Array.isArray(value)) {
     return value.map(definedParts)
   }

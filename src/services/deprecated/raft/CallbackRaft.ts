@@ -26,7 +26,7 @@ export interface StateMachine<C, A, S> {
 
 /** @deprecated Use `Raft.CommandFold` with `Raft.replicate`. */
 export interface Options<C, A, S>
-  extends StateMachine<C, A, S>, Pick<CommandFold<unknown, C, A, S>, "name" | "hasLeases" | "timing"> {}
+  extends StateMachine<C, A, S>, Pick<CommandFold<unknown, C, A, S>, "name" | "hasLeases" | "strict" | "timing"> {}
 
 /**
  * A replicated {@link StateMachine}. It is available while a majority of the nodes is up and connected.
