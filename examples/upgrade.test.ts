@@ -21,14 +21,16 @@ const version = (command: Schema.Codec<typeof Second.Type, unknown>) =>
     }).pipe(Effect.map(({ submit }) => ({ take: submit })))
   )
 
-it.cluster("gives out no ticket twice", version(First), { size: 3, durability: "synced" }, ({ nodes: [a, b, c] }) =>
+const options = { size: 3, durability: "synced" } as const
+
+it.cluster("gives out no ticket twice", version(First), options, ({ nodes: [a, b, c], restartWith }) =>
   Effect.gen(function* () {
-    yield* a.restartWith(version(Second))
-    yield* b.restartWith(version(Second))
+    yield* restartWith(a, version(Second))
+    yield* restartWith(b, version(Second))
     assert.deepStrictEqual(yield* a.call(Tickets.take, { by: "ann", count: 10 }), { last: 10 })
     yield* Effect.sleep("1 second")
     assert.include((yield* Effect.flip(c.call(Tickets.take, { by: "bob" }))).text, "stays behind")
-    yield* c.restartWith(version(Second))
+    yield* restartWith(c, version(Second))
     assert.deepStrictEqual(yield* c.call(Tickets.take, { by: "bob" }), { last: 11 })
   })
 )

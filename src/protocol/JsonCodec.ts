@@ -86,7 +86,7 @@ const asJson = (encoded: unknown): Result.Result<Schema.Json, string> => {
   return Result.fail(fault ? at(fault.path, fault.issue) : `Expected JSON value of at most ${maxJsonDepth} levels`)
 }
 
-/** Leaves out the fields that are `undefined`, and turns -0 into 0. With `map`, deep values would overflow the stack. */
+/** Leaves out the fields that are `undefined`, and turns -0 into 0. With `map`, the stack would overflow. */
 const asParsed = (value: unknown): unknown => {
   if (Array.isArray(value)) {
     const items: Array<unknown> = []

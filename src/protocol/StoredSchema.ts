@@ -100,7 +100,7 @@ const mapOrSame = <A>(items: ReadonlyArray<A>, f: (item: A) => A): ReadonlyArray
   return mapped.every((item, index) => item === items[index]) ? items : mapped
 }
 
-/** Copies a node with some changes. Returns the node itself if nothing changes, so that it keeps its compiled parser. */
+/** Copies a node with some changes. Returns the node itself if nothing changes, so it keeps its compiled parser. */
 const copy = <A extends object>(node: A, changes: NoInfer<Partial<A>>): A =>
   Object.entries(changes).every(([key, value]) => Reflect.get(node, key) === value)
     ? node

@@ -17,7 +17,7 @@ export interface Application<State, C, A> {
   readonly state: Ref.Ref<State>
   /** Fails while the state is behind. */
   readonly available: Effect.Effect<void, TemporarilyUnavailable>
-  /** Encodes a command. Refuses one that could not be read back, or is too long for a message and would block the log. */
+  /** Encodes a command. Refuses one that could not be read back, or would block the log by its length. */
   encode(command: C): Effect.Effect<Schema.Json, MalformedRequest>
   /** Applies a committed command, and returns the answer for its client. */
   apply(command: Schema.Json): Effect.Effect<Exit.Exit<A, RpcError>>

@@ -34,10 +34,10 @@ const failureOf = Effect.fnUntraced(function* (
   { count = 10, length = 1 } = {}
 ) {
   const options = { size: 3, durability: "synced", seed: "0" } as const
-  const story = Effect.fnUntraced(function* ({ nodes: [one, , three] }: any) {
+  const story = Effect.fnUntraced(function* ({ nodes: [one, , three], restartWith }: any) {
     const add = (index: number) => one.call(Names.add, { name: `${index}`.padEnd(length, "x") })
     yield* Effect.forEach(Array.range(1, count), add)
-    yield* three.restartWith(second)
+    yield* restartWith(three, second)
     yield* Effect.forEach(Array.range(count + 1, 2 * count), add)
     yield* Effect.sleep("1 second")
   })
