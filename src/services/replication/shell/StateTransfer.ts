@@ -46,7 +46,7 @@ const fetchPart = (name: string) =>
     }
   })
 
-/** The maximum characters in a part. Only a whole part shows progress, so it must cross a slow link within a timeout. */
+/** The maximum characters in a part. Only a whole part shows progress, so it must cross a slow link in time. */
 const partCharacters = 64 << 10
 
 /**
