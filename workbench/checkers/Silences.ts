@@ -7,7 +7,7 @@ import { isStandstill, periods as faultsOf } from "../record/FaultsInForce.ts"
 import { type Call, calls, type ClientBinding, entries, type History, nodeName } from "../record/History.ts"
 import { isClient } from "../record/isClient.ts"
 import * as Trace from "../record/Trace.ts"
-import { excuses } from "./Composite.ts"
+import { excuses, meets } from "./Composite.ts"
 import { found } from "./findings/Finding.ts"
 import type { Anomaly } from "./Verdict.ts"
 
@@ -75,13 +75,7 @@ export const isTimedOut = ({ error }: { readonly error?: unknown }): boolean =>
 const byKind = (history: History, binding: ClientBinding): ReadonlyMap<string, ReadonlyArray<Silence>> => {
   const ended = history.some(isTimedOut) ? calls(history).filter(({ completion }) => completion !== undefined) : []
   const standstills = ended.length === 0 ? [] : faultsOf(history).filter(isStandstill)
-  const wasRunning = ({ completion, invocation }: Call) =>
-    !standstills.some(
-      ({ from, nodes, to = Infinity }) =>
-        from <= completion!.time &&
-        to >= invocation.time &&
-        (binding.areNodesUnknown === true || nodes.includes(nodeName(invocation, binding)))
-    )
+  const wasRunning = (call: Call) => !standstills.some((fault) => meets(call, fault, binding))
   const alike = Map.groupBy(ended, ({ invocation }) => `${invocation.f} ${nodeName(invocation, binding)}`)
   const silences = [...alike.values()].flatMap((all): Silence | [] => {
     const answeredAt = maxOf([0, ...all.filter(isAnswered).map(({ completion }) => completion!.time)])

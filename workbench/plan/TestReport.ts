@@ -147,6 +147,10 @@ export const make = <Name extends string>(
   ...build
 })
 
+/** Whether the results were stored before the run was judged. The judge always counts the operations in `stats`. */
+export const isUnjudged = ({ stats, validity }: Pick<RunResults, "stats" | "validity">): boolean =>
+  validity === "unknown" && stats === undefined
+
 /** A report that was judged without limits, judged with these limits. */
 export const withLimits = (report: TestReport, limits: Partial<Limits>): TestReport => ({
   ...report,

@@ -2,11 +2,15 @@
 import { Context, Effect, Layer } from "effect"
 import { withAborts } from "../../src/challenges/shared/AbortRate.ts"
 import { Durability } from "../../src/services/storage/Storage.ts"
+import * as Evidence from "../explain/Evidence.ts"
 import { idleFaults } from "../record/FaultsInForce.ts"
+import { statistics } from "../record/Statistics.ts"
 import { unmet, whyUnmet } from "../world/faults/ChosenMessages.ts"
 import { printAll } from "../world/faults/Intervention.ts"
 import * as Watch from "../world/guests/Watch.ts"
 import type { NodeFailed } from "../world/hosts/NodeHost.ts"
+import { dataRaces } from "../run/dataRaces.ts"
+import { figures, withinLimits } from "../run/Figures.ts"
 import * as SimulatedTest from "../run/SimulatedTest.ts"
 import type { TestRecord } from "../run/TestProgram.ts"
 import { withEvidence } from "../run/judgeWithEvidence.ts"
@@ -64,6 +68,22 @@ export const Programs = Context.Reference<
 /** Judges the record of a plan, without selecting evidence. */
 export const resultOf = ({ limits, options, strict, workload }: TestPlan, record: TestRecord): TestResult =>
   judge(workload, options, record, { limits: limits ?? undefined, strict })
+
+/** The report of a run that has no verdict yet. It has all that `check` and `replay` need besides the record. */
+export const unjudged = (plan: TestPlan, record: TestRecord): TestReport.TestReport => {
+  const { nodes, options, workload } = plan
+  const results = {
+    validity: "unknown",
+    net: { ...statistics(record.journal, record.history), validity: true }
+  } as const
+  const judgement = {
+    result: { ...withinLimits(false, plan.limits ?? undefined, figures(workload, results)), results },
+    anomalies: Evidence.unexplained(record.stopped === undefined ? [] : [record.stopped]),
+    warnings: Evidence.unexplained(dataRaces(record)),
+    remarks: ["The run has not been judged, and its files may be incomplete. glomers check judges them."]
+  }
+  return { ...TestReport.make({ ...plan, strategy: strategyOf(nodes), seed: seedOf(plan) }, judgement), nodes, options }
+}
 
 /** Judges the record of a plan and selects the evidence, unless the caller has done so and passes its `judgement`. */
 export const reportOf = (

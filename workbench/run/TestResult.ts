@@ -1,16 +1,15 @@
 /** Judges a test: Maelstrom's verdict and figures, the official limits, and warnings for a strict verdict. */
-import { Duration } from "effect"
 import { callsWhere } from "../checkers/callsWhere.ts"
 import { composite, type CompositeResults, type Net, refusals, unknownOutcomes } from "../checkers/Composite.ts"
 import * as Silences from "../checkers/Silences.ts"
 import type { Anomaly, CheckerResults } from "../checkers/Verdict.ts"
 import { unmatchedReplies } from "../world/clients/Replies.ts"
-import { isOfMessage } from "../world/faults/Intervention.ts"
 import { found } from "../checkers/findings/Finding.ts"
 import { entries, nodeName, type Call, type ClientBinding } from "../record/History.ts"
 import { statistics } from "../record/Statistics.ts"
 import type { Workload } from "../workloads/Workload.ts"
 import { type WorkloadName, type WorkloadResults, workloads } from "../workloads/Workloads.ts"
+import { areDelaysRecorded } from "./areDelaysRecorded.ts"
 import { dataRaces } from "./dataRaces.ts"
 import * as LateRefusals from "./LateRefusals.ts"
 import { figuresOf, type LimitResult, type Limits, withinLimits } from "./Figures.ts"
@@ -94,20 +93,6 @@ export const judgeBy = <Results extends CheckerResults>(
     ? { ...verdict, results, anomalies, warnings }
     : { ...verdict, results: { ...results, validity: false }, anomalies: [record.stopped], warnings: races }
 }
-
-/**
- * Whether a reply can only be late because of the node, or of the faults in the history. If the order of messages is
- * chosen, or messages and nodes are slow, a reply can take seconds.
- */
-const areDelaysRecorded = (options: TestOptions): boolean =>
-  options.changePoints === undefined &&
-  options.interventions?.some(isOfMessage) !== true &&
-  options.schedule === undefined &&
-  options.faults.loss === 0 &&
-  Duration.isLessThanOrEqualTo(Duration.sum(options.latency, options.jitter.mean), shortDelay)
-
-/** Clients wait at least a hundred times as long for a reply. */
-const shortDelay = Duration.millis(10)
 
 /** Warnings about clients that received no answer, because a reply matched no request or was never finished. */
 export const unanswered = (

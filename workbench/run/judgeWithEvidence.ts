@@ -1,12 +1,15 @@
 /** Turns the record of a test into its verdict with proofs. */
 import * as Evidence from "../explain/Evidence.ts"
 import { found } from "../checkers/findings/Finding.ts"
+import * as Outages from "../checkers/Outages.ts"
+import * as Retransmissions from "../checkers/Retransmissions.ts"
 import * as Silences from "../checkers/Silences.ts"
 import { isClientOperation, nodeName } from "../record/History.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
 import * as Defects from "../data/Defects.ts"
 import { truncate } from "../data/DisplayText.ts"
 import { fatalToThread, isException } from "../data/Exceptions.ts"
+import { areDelaysRecorded } from "./areDelaysRecorded.ts"
 import type { TestOptions } from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
 import { judgeBy, type Options, type TestResult } from "./TestResult.ts"
@@ -90,7 +93,12 @@ function* proving(
     result,
     warnings: (yield* Evidence.selecting(result.warnings, run)).map(withLog),
     anomalies,
-    remarks: [...Silences.remarks(record, options), ...deaths],
+    remarks: [
+      ...Silences.remarks(record, options),
+      ...(workload.needsLeader && areDelaysRecorded(options) ? Outages.remarks(record.history, options) : []),
+      ...Retransmissions.remarks(record, options),
+      ...deaths
+    ],
     ...(traffic !== undefined && { traffic })
   }
 }

@@ -7,7 +7,6 @@ import { printable } from "../data/DisplayText.ts"
 import { GrowingLists, ListText, type Prefix, prefixOf, withPrefix } from "../data/GrowingList.ts"
 import * as Edn from "../data/Edn.ts"
 import { isExactNumber, maxDepth, toInteger } from "../data/ExactNumber.ts"
-import { isInteger } from "../data/Integer.ts"
 import { nearest } from "../plan/nearest.ts"
 import { type History, Operation } from "../record/History.ts"
 import { EntryFileError, excerpt } from "./EntryFile.ts"
@@ -15,6 +14,7 @@ import * as EntryFile from "./EntryFile.ts"
 import * as HistoryText from "./HistoryText.ts"
 import type { SourceOf } from "./LineFile.ts"
 import * as LineFile from "./LineFile.ts"
+import * as Spelling from "./Spelling.ts"
 
 type Options = { readonly onlyFunction?: string | undefined; readonly isExcerpt?: boolean }
 
@@ -43,6 +43,10 @@ export interface Loaded {
   readonly setbacks: ReadonlyArray<number>
   /** Whether any entry has no time in the file. */
   readonly lacksTimes: boolean
+  /** Whether every entry has an index in the file. */
+  readonly isIndexed: boolean
+  /** The keys of the clients' entries that mean nothing to a checker. */
+  readonly ignoredKeys: ReadonlySet<string>
 }
 
 /** Like {@link load}, for a caller that reports the lines of entries. */
@@ -50,10 +54,12 @@ export const loadWithLines = Effect.fn("HistoryFile.load")(function* (
   file: string,
   options: Options
 ): Effect.fn.Return<Loaded, EntryFileError, FileSystem.FileSystem> {
-  const { add, history, times } = builder(options)
+  const { convertFractions, ignoredKeys, read } = Spelling.reader()
+  const { add, history, seen } = builder(options, read)
   const { finish, parseLine } = HistoryText.reader((error) => Object.assign(history.at(-1)!, { error }))
   const lines = yield* EntryFile.read(file, { kind: "a history", sourceOf: processOfValue, maxDepth, parseLine, add })
-  return { history, lines, ...times, ...finish() }
+  convertFractions(history)
+  return { history, lines, ignoredKeys, ...seen, ...finish() }
 })
 
 /** Writes a history to a `.jsonl`, `.jsonl.gz` or `.jsonl.zst` file, and replaces an existing file. */
@@ -70,7 +76,7 @@ const line = (operation: Operation): string => {
 }
 
 /** Collects the entries of a history, and stores the values that they repeat only once. */
-const builder = ({ isExcerpt, onlyFunction }: Options) => {
+const builder = ({ isExcerpt, onlyFunction }: Options, read: ReturnType<typeof Spelling.reader>["read"]) => {
   const history: Array<Operation> = []
   /** The value of each process's last invocation. */
   const asked = new Map<Operation["process"], unknown>()
@@ -79,25 +85,23 @@ const builder = ({ isExcerpt, onlyFunction }: Options) => {
   const lists = new GrowingLists<Operation["process"]>()
   /** The index of the first entry. Elle's examples count from 1. */
   let first: number | undefined
-  let origin: bigint | undefined
-  const times = { setbacks: [] as Array<number>, lacksTimes: false }
+  const seen = { setbacks: [] as Array<number>, lacksTimes: false, isIndexed: true }
   let lastTime = -Infinity
 
-  /** Unix nanoseconds have more than 53 bits, so they are counted from the first entry. */
-  const withRelativeTime = (entry: unknown): unknown =>
-    Predicate.hasProperty(entry, "time") && isExactNumber(entry.time) && isInteger(entry.time)
-      ? { ...entry, time: Number(BigInt(entry.time.rawJSON) - (origin ??= BigInt(entry.time.rawJSON))) }
-      : entry
-
   /** Adds an entry, or returns why it is invalid. The elements of `repeated` precede those in the entry's value. */
-  const add = (entry: unknown, repeated?: Prefix): EntryFile.Added => {
+  const add = (given: unknown, repeated?: Prefix): EntryFile.Added => {
     const place = history.length
+    const spelt = read(given, place)
+    if (Result.isFailure(spelt)) {
+      return Result.fail(spelt.failure)
+    }
+    const { entry, fraction } = spelt.success
     const misspelt = misspeltValue(entry)
     if (misspelt !== undefined) {
       return Result.fail(`this entry has no value, but has the key ${excerpt(misspelt)}: did you mean value?`)
     }
     first ??= Predicate.hasProperty(entry, "index") && entry.index === 1 ? 1 : 0
-    const operation = completed(withRelativeTime(entry), place, first, onlyFunction)
+    const operation = completed(entry, place, first, onlyFunction)
     if (!isOperation(operation)) {
       const problem = Result.getOrThrow(Result.flip(Schema.decodeUnknownResult(Operation)(operation)))
       return Result.fail(`expected an entry of a history: ${problem.message}`)
@@ -106,13 +110,15 @@ const builder = ({ isExcerpt, onlyFunction }: Options) => {
       const cause = place === 0 ? ": the beginning of the history is missing" : ""
       return Result.fail(`index is ${operation.index}, expected ${place + first}${cause}`)
     }
+    seen.isIndexed &&= Predicate.hasProperty(entry, "index")
     if (Predicate.hasProperty(entry, "time")) {
-      if (operation.time < lastTime) {
-        times.setbacks.push(place)
+      const time = fraction ?? operation.time
+      if (time < lastTime) {
+        seen.setbacks.push(place)
       }
-      lastTime = operation.time
+      lastTime = time
     } else {
-      times.lacksTimes = true
+      seen.lacksTimes = true
     }
     if (operation.type === "invoke") {
       shareParts(operation.value, requestedReads)
@@ -132,7 +138,7 @@ const builder = ({ isExcerpt, onlyFunction }: Options) => {
     history.push(prefix === undefined ? next : withPrefix(next, prefix))
     return prefix === undefined ? nothing : Result.succeed(prefix)
   }
-  return { history, add, times }
+  return { history, add, seen }
 }
 
 /** The key that probably stands for `value` in an entry without a value. */

@@ -17,7 +17,7 @@ import type { TestPlan } from "../plan/TestPlan.ts"
 import * as TestReport from "../plan/TestReport.ts"
 import type { History } from "../record/History.ts"
 import { defaultOfMaelstrom, workloadNames } from "../workloads/Workloads.ts"
-import { makeShortener } from "../world/hosts/NodeHost.ts"
+import { keepLast, makeShortener } from "../world/hosts/NodeHost.ts"
 import * as HistoryFile from "./HistoryFile.ts"
 import * as JepsenLog from "./JepsenLog.ts"
 import * as JournalFile from "./JournalFile.ts"
@@ -177,16 +177,29 @@ export const races = Effect.fn("StoredRun.races")(function* ({ folder, names }: 
   const files = names.includes("node-logs") ? yield* Effect.orElseSucceed(fileSystem.readDirectory(logs), () => []) : []
   const ofNodes = yield* Effect.forEach(files.filter((name) => name.endsWith(".log")).toSorted(), (name) => {
     const reports = RaceReports.makeReader()
-    return fileSystem.stream(path.join(logs, name)).pipe(
-      Stream.decodeText(),
-      Stream.map(makeShortener()),
-      Stream.splitLines,
-      Stream.runForEachArray((lines) => Effect.sync(() => lines.forEach(reports.read))),
-      Effect.ignore,
-      Effect.map(() => reports.races().map((accesses) => ({ node: path.basename(name, ".log"), accesses })))
+    return Effect.map(readLog(path.join(logs, name), reports.read), () =>
+      reports.races().map((accesses) => ({ node: path.basename(name, ".log"), accesses }))
     )
   })
   return ofNodes.flat()
+})
+
+/** The last lines that a node logged, or none if its log cannot be read. */
+export const endOfLog = Effect.fn("StoredRun.endOfLog")(function* ({ folder }: StoredRun, node: string) {
+  const path = yield* Path.Path
+  const log: Array<string> = []
+  yield* readLog(path.join(folder, "node-logs", path.basename(`${node}.log`)), keepLast(log))
+  return log
+})
+
+const readLog = Effect.fnUntraced(function* (file: string, take: (line: string) => void) {
+  yield* (yield* FileSystem.FileSystem).stream(file).pipe(
+    Stream.decodeText(),
+    Stream.map(makeShortener()),
+    Stream.splitLines,
+    Stream.runForEachArray((lines) => Effect.sync(() => lines.forEach(take))),
+    Effect.ignore
+  )
 })
 
 /** About how many bytes of memory the history and the messages of a run take. */
@@ -209,11 +222,11 @@ export interface Settings {
   readonly nodeNames: Option.Option<ReadonlyArray<NodeId>>
   readonly flags: UsualFlags
   readonly strict: boolean
-  /** True if neither flags nor messages say which nodes the run had. */
+  /** True if no flags say which nodes the run had. Its messages may still show them. */
   readonly areNodesUnknown?: boolean
   /** The key, if the history covers a single key: Jepsen stores such histories in `independent/<key>` as well. */
   readonly key?: string
-  /** A description of the assumed flags, if the run has results but does not name its flags. */
+  /** A description of the assumed flags, if the run has results or messages but does not name its flags. */
   readonly assumed?: string
   /** Why the run does not name its flags or its workload, as the end of a sentence about it. */
   readonly lacking?: string
@@ -259,9 +272,11 @@ const settingsOfWhole = Effect.fnUntraced(function* ({
   return {
     ...noSettings,
     workload: workloadNames.find((known) => known === name),
-    areNodesUnknown: !names.some((file) => /^(net-journal|messages\.jsonl.*)$/.test(file)),
-    // The results were made with certain flags, so judging them with the defaults needs a warning.
-    ...((names.includes(resultsName) || names.includes("results.edn")) && { assumed: "default" }),
+    areNodesUnknown: true,
+    // Results and messages were made with certain flags, so judging them with the defaults needs a warning.
+    ...(names.some((file) => /^(results\.(json|edn)|net-journal|messages\.jsonl.*)$/.test(file)) && {
+      assumed: "default"
+    }),
     ...(isUnreadable && { lacking: "has a damaged results.json, which named its workload and its flags" })
   }
 })
@@ -279,7 +294,6 @@ const ofReport = ({ challenge, options, strict, workload }: TestReport.TestRepor
     return { workload, nodeNames: Option.fromUndefinedOr(options.nodeNames), flags, strict }
   }
   const official = challenge === null ? undefined : findChallenge(challenge)
-  return (
-    official && { ...noSettings, workload, flags: official.flags, strict, assumed: `those of challenge ${challenge}` }
-  )
+  const assumed = `those of challenge ${challenge}`
+  return official && { ...noSettings, workload, flags: official.flags, strict, assumed, areNodesUnknown: true }
 }

@@ -19,12 +19,14 @@ type Misfit = {
   held: ReadonlyArray<ReadonlyArray<unknown>>
   before: number
   isShort: boolean
-  /** Whether the operation found 0, which no operation wrote. */
+  /** Whether the operation found 0, which no operation had written, while the key may still have been empty. */
   isUnwrittenZero?: true
   /** The writes of `Writers`, and a failed write of the value that the operation found. */
   source?: Write | undefined
   latest?: Write | undefined
   failed?: Write | undefined
+  /** The last write of that value to another key, if no operation had written it to this key. */
+  elsewhere?: (Write & { key: unknown }) | undefined
   order?: "time" | "found" | undefined
 }
 
@@ -35,7 +37,7 @@ const bare = (write: Write) => operation({ ...write, isRefused: false }).replace
 const written = ({ f, value }: Write) => canonical(f === "cas" ? (value as ReadonlyArray<unknown>)[1] : value)
 
 /** The sentences that say where the value came from, and what replaced it. Each begins with a full stop. */
-const writes = ({ failed, latest, order, source }: Misfit, { at }: Citations): string => {
+const writes = ({ elsewhere, failed, latest, order, source }: Misfit, { at }: Citations): string => {
   const named = (write: Write) =>
     `a ${bare(write)}${write.node === undefined ? "" : ` at ${write.node}`}${at(write.entry)}`
   const reason = () =>
@@ -43,6 +45,9 @@ const writes = ({ failed, latest, order, source }: Misfit, { at }: Citations): s
   return [
     source &&
       `The value ${written(source)} ${source.isAcknowledged ? "was" : "may have been"} written by ${named(source)}`,
+    elsewhere &&
+      `No operation had written ${written(elsewhere)} to this key, but key ${canonical(elsewhere.key)} ` +
+        `${elsewhere.isAcknowledged ? "got" : "may have got"} that value from ${named(elsewhere)}`,
     latest && `The last acknowledged write${source ? " of another value" : ""} is ${named(latest)}`,
     order && `The ${bare(source!)} must have come before the ${bare(latest!)}, because ${reason()}`,
     failed &&
@@ -73,7 +78,7 @@ const misfit = (facts: Misfit, cite: Citations): string => {
         `${isShort ? "shown " : ""}before it ${before === 1 ? "" : "took place, "}the key held ${list(held, "or")}`) +
     writes(facts, cite) +
     (facts.isUnwrittenZero
-      ? ". No operation wrote 0: if registers begin with 0, use glomers check --initial-value 0"
+      ? ". No operation wrote 0 to this key before: if registers begin with 0, use glomers check --initial-value 0"
       : "")
   )
 }
@@ -98,7 +103,13 @@ const undecided = {
 }
 
 export const objects = {
-  nonlinearizable: { ...nonlinearizable, sentence: misfit, showsLastLogs: true },
+  nonlinearizable: {
+    ...nonlinearizable,
+    sentence: misfit,
+    inGeneral:
+      "an answer depends only on the writes to its own key. It has to reflect every one that was acknowledged before its request, whichever node received that write.",
+    showsLastLogs: true
+  },
   "wrong-refusal": {
     headline: "A refusal fits nowhere.",
     meaning: "A compare-and-set was refused, or a key was not found, at a time when that was impossible.",

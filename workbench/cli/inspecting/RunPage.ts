@@ -20,7 +20,7 @@ import * as TextFile from "../../stored-runs/TextFile.ts"
 export const make = Effect.fn("RunPage.make")(function* (run: StoredRun.StoredRun, name: string) {
   const { folder, report: own } = run
   const files = (yield* names(folder)).filter((name) => name !== PageData.fileName)
-  if (own?.options !== undefined) {
+  if (own?.options !== undefined && !TestReport.isUnjudged(own.results)) {
     const history = yield* StoredRun.history(run)
     const record = { history, journal: (yield* StoredRun.messages(run, history)) ?? [], originNanos: 0 }
     const point = Option.flatMap(

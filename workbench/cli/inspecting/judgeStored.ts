@@ -1,10 +1,14 @@
 /** Judges a stored run again, ours or Maelstrom's, with the judge that judges a run when it ends. */
-import { Clock, Effect, Option, Record, Struct } from "effect"
-import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import { Clock, Effect, Option, Record, Schema, Struct } from "effect"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { sentDuring } from "../../explain/IndexedRun.ts"
 import { cannotRun } from "../../plan/CannotRun.ts"
 import { historyOptions, type TestFlags, testOptions } from "../../plan/test-flags/TestFlags.ts"
 import * as TestReport from "../../plan/TestReport.ts"
-import type { ClientBinding, History } from "../../record/History.ts"
+import { type Call, calls, type ClientBinding, type History, nodeName } from "../../record/History.ts"
+import { isClient } from "../../record/isClient.ts"
+import type { Journal } from "../../record/Journal.ts"
+import * as Trace from "../../record/Trace.ts"
 import { limitsOf, type RunResults } from "../../run/Figures.ts"
 import { withEvidence } from "../../run/judgeWithEvidence.ts"
 import type { TestOptions } from "../../run/TestOptions.ts"
@@ -41,16 +45,25 @@ export const judgeStored = Effect.fn("judgeStored")(function* (run: StoredRun.St
   const settings = yield* StoredRun.settings(run)
   const name = yield* known(run.path, Option.getOrUndefined(given.workload ?? Option.none()), settings)
   const workload: AnyWorkload = workloads[name]
-  const { aboutOrder, cutLine, history, isText } = yield* HistoryOfWorkload.load(file, name, {
+  const { cutLine, history, isText, remarks } = yield* HistoryOfWorkload.load(file, name, {
     isExcerpt: settings.key !== undefined
   })
-  yield* remark(aboutOrder === undefined ? [] : [aboutOrder])
+  yield* remark(remarks)
+  if (stored !== undefined && TestReport.isUnjudged(stored.results)) {
+    yield* remark([`${run.path} was interrupted before its verdict, so its files may be incomplete`])
+  }
   if (cutLine !== undefined) {
     yield* remark([
       `${file}:${cutLine}: this last entry lacks its value or its line break, so it may have been cut. The verdict takes it as it is`
     ])
   }
-  const options = optionsOf(stored?.options, settings, given)
+  const allMessages = yield* Effect.cached(isText ? Effect.undefined : StoredRun.messages(run, history))
+  const named = optionsOf(stored?.options, settings, given)
+  const options = named.areNodesUnknown ? withNodesOf(yield* allMessages, history, named) : named
+  if (options.areNodesUnknown && (yield* allMessages) !== undefined) {
+    const flags = "pass --node-count and --concurrency"
+    yield* remark([`${run.path} does not say which node each process used, so its messages are ignored: ${flags}`])
+  }
   const strict = Option.getOrElse(given.strict ?? Option.none(), () => settings.strict)
   const net = yield* trafficOf(run, name)
   const ownLimits = net === undefined ? undefined : yield* limitsFor(run, name)
@@ -60,7 +73,7 @@ export const judgeStored = Effect.fn("judgeStored")(function* (run: StoredRun.St
     yield* remark([`${file} has no times, so it is judged without the run's messages and any limits of latency`])
   }
 
-  const messages = yield* Effect.cached(isText ? Effect.undefined : StoredRun.messages(run, history))
+  const messages = options.areNodesUnknown ? Effect.undefined : allMessages
   const observed = stored === undefined ? { races: yield* StoredRun.races(run) } : observedOnly(stored)
   const record: Omit<TestRecord, "journal"> = { history, originNanos: 0, logs: {}, ...observed }
   const forVerdict = dependsOnMessages(history, stored) ? yield* messages : undefined
@@ -117,6 +130,33 @@ const optionsOf = (
   }
 }
 
+/**
+ * The options with the nodes that `init` names, if each node has equally many clients. The messages must confirm that:
+ * each operation's request went to the node that follows from its process. Otherwise the nodes stay unknown.
+ */
+const withNodesOf = (
+  journal: Journal | undefined,
+  history: History,
+  unknown: TestOptions & ClientBinding
+): TestOptions & ClientBinding => {
+  const sent = Trace.make({ journal: journal?.filter(({ message }) => isClient(message.src)) ?? [] }).messages
+  const names = sent[0] && Trace.bodyOf(sent[0]).at("node_ids")
+  if (!areNodeNames(names)) {
+    return unknown
+  }
+  const nodeCount = names.length
+  const concurrency = unknown.concurrency % nodeCount === 0 ? unknown.concurrency : nodeCount
+  const options = { ...Struct.omit(unknown, ["areNodesUnknown"]), nodeNames: names, nodeCount, concurrency }
+  const byType = Map.groupBy(sent, (each) => Trace.bodyOf(each).type)
+  const isConfirmed = (call: Call) => {
+    const requests = sentDuring(call, byType.get(call.invocation.f) ?? [])
+    return requests.length === 0 || requests.some(({ message }) => message.dest === nodeName(call.invocation, options))
+  }
+  return calls(history).every(isConfirmed) ? options : unknown
+}
+
+const areNodeNames = Schema.is(Schema.NonEmptyArray(NodeId))
+
 /** The traffic as glomers or Maelstrom counted it during the run; undefined for a history without results. */
 const trafficOf = Effect.fnUntraced(function* (run: StoredRun.StoredRun, workload: WorkloadName) {
   const theirs = StoredRun.isOfMaelstrom(run) ? yield* MaelstromResults.load(run.folder) : Option.none()
@@ -142,9 +182,10 @@ const observedOnly = (report: TestReport.TestReport): Pick<TestRecord, "complain
   return { complaints: Object.fromEntries(complaints), races, ...(stopped && { stopped }) }
 }
 
-/** Whether messages may show what a history does not: a refusal after a timeout, or a warning about messages. */
+/** Whether messages may show what a history does not: a refusal after a timeout, or a warning or a remark. */
 const dependsOnMessages = (history: History, report: TestReport.TestReport | undefined): boolean =>
   history.some(({ error }) => error === "net-timeout") ||
+  report?.remarks !== undefined ||
   (report?.warnings.some(({ name }) => ofMessages.has(name)) ?? false)
 
 const ofMessages: ReadonlySet<string> = new Set(["unmatched-reply", "repeated-init-reply", "endless-messages"])

@@ -207,6 +207,17 @@ describe("Availability", () => {
     assert.isTrue(Composite.checkAvailability(history(5, 5), { availability: "total" }).validity)
   })
 
+  it("does not suggest --availability if only another node was down", () => {
+    const elsewhere = tinyHistory(
+      ["nemesis", "info", "start-crash"],
+      ["nemesis", "info", "start-crash", ["crashed", ["n1"]]],
+      [0, "invoke", "generate"],
+      [0, "info", "generate", null, { error: "net-timeout" }]
+    )
+    const [anomaly] = Composite.checkAvailability(elsewhere, { availability: "total" }).anomalies
+    assert.strictEqual(anomaly!.message, "1 of 1 operations did not succeed, where all should.")
+  })
+
   it("suggests --availability if nodes crashed", () => {
     const crashed = tinyHistory(
       ["nemesis", "info", "start-crash"],

@@ -78,7 +78,7 @@ layer(NodeServices.layer)("a history", (it) => {
     ["[]", "[“a”]", ":4: “a” has a typographic or invisible character, and is not in plain quotes"],
     ["12750100", "12,750,100", ":1: an entry has the key 750: write numbers without commas or spaces"],
     ["[]", "[] :value [1000]", ":4: a map has the key :value twice"],
-    [":value []", ":Value []", ":4: this entry has no value, but has the key Value: did you mean value?"],
+    [":value []", ":Values []", ":4: this entry has no value, but has the key Values: did you mean value?"],
     [":value []", ":vaule []", ":4: this entry has no value, but has the key vaule: did you mean value?"]
   ] as const)("in EDN is refused with the line and the cause if %s is typed as %s", ([right, wrong, message]) =>
     Effect.gen(function* () {

@@ -1,5 +1,6 @@
 /** `glomers check`: judges a stored run and prints the verdict. */
 import { Console, Effect, Option, Path, Struct } from "effect"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import type { Validity } from "../../../checkers/Verdict.ts"
 import { cannotRun, Invalid } from "../../../plan/CannotRun.ts"
 import * as FailureText from "../../../plan/FailureText.ts"
@@ -10,6 +11,7 @@ import * as MaelstromResults from "../../../stored-runs/MaelstromResults.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
+import { failureOf, lastLines } from "../../../world/hosts/NodeHost.ts"
 import type { Input } from "../../command-flags/CommonFlags.ts"
 import { nodeNames } from "../../command-flags/nodeNames.ts"
 import * as IgnoredFlags from "../../output/IgnoredFlags.ts"
@@ -63,11 +65,14 @@ const aboutText = ({ added, finalGenerator }: AnyWorkload, strict: boolean): Rea
       : ["this format does not mark final operations, so --strict cannot check them as such"]
 
 /** If a node has ended, Maelstrom writes the history and no results. That history may look valid. */
-const requireNoEndedNode = Effect.fnUntraced(function* ({ folder }: StoredRun.StoredRun) {
+const requireNoEndedNode = Effect.fnUntraced(function* (run: StoredRun.StoredRun) {
+  const { folder } = run
   const ended = Option.isSome(yield* MaelstromResults.load(folder)) ? undefined : yield* JepsenLog.endedNode(folder)
   if (ended !== undefined) {
     const { code, node } = ended
-    yield* cannotRun(`${node} exited with code ${code} during the run, so it has no verdict: see ${folder}/jepsen.log`)
+    const text = `exited with code ${code} during the run, so it has no verdict: see ${folder}/jepsen.log`
+    const { log, message } = failureOf(NodeId.make(node), text, yield* StoredRun.endOfLog(run, node))
+    yield* cannotRun([message, ...lastLines(log)].join("\n  "))
   }
 })
 

@@ -4,7 +4,7 @@ import { fileName } from "../../../pages/data/PageData.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
 import { maxFutures } from "../../../search/pinpoint.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
-import { mainProblem } from "../../../plan/TestReport.ts"
+import { isUnjudged, mainProblem } from "../../../plan/TestReport.ts"
 import { failureOf } from "../../../search/tryFuture.ts"
 import * as TurningPoint from "../../../search/TurningPoint.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
@@ -27,6 +27,9 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, r
   }
   const stored = yield* StoredRun.repeatable(run)
   const { file, plan, report } = stored
+  if (isUnjudged(report.results)) {
+    return yield* cannotRun(`${name} was interrupted before its verdict: repeat it with glomers replay`)
+  }
   const problem = mainProblem(report)
   if (problem === undefined) {
     yield* json ? Console.log("null") : Effect.void

@@ -102,6 +102,9 @@ const read = Effect.fnUntraced(function* (
     const { anomalies = [], limits = [], nodes, options, results, valid, warnings = [], workload } = own.value
     const known = workloadNames.find((name) => name === workload)
     const measured = known && results && { workload: known, results: MaelstromResults.results(known, results), limits }
+    if (measured && TestReport.isUnjudged(measured.results)) {
+      return unjudged
+    }
     return {
       ...unjudged,
       ...Struct.pick(own.value, ["workload", "challenge", "strategy", "seed"]),

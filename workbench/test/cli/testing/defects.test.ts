@@ -43,6 +43,25 @@ layer(NodeServices.layer, { excludeTestServices: true })("a defect of the workbe
       const checked = yield* invoke(["check", `${out}/latest`])
       assert.strictEqual(checked.code, 1)
       assert.match(checked.stdout, /\blost\b/)
+      assert.include(checked.stderr, "was interrupted before its verdict")
+      assert.match((yield* invoke(["pinpoint", `${out}/latest`])).stderr, /before its verdict: repeat it/)
+    })
+  )
+
+  it.effect("or a signal finds the results on the disk, from before the verdict until the end", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      const stored = () => JSON.parse(readFileSync(globSync(`${out}/broadcast/*-seed-*/results.json`)[0]!, "utf8"))
+      const seen: Array<unknown> = []
+      // A signal ends the process at once wherever its listeners are removed.
+      const remove = process.removeAllListeners.bind(process)
+      vi.spyOn(process, "removeAllListeners").mockImplementation((signal) => {
+        const { options, results } = stored()
+        seen.push(`${options.nodeCount} nodes, ${results["valid?"]}`)
+        return remove(signal)
+      })
+      yield* test(out, ...losing)
+      assert.deepStrictEqual([seen[0], seen.at(-1)], ["5 nodes, unknown", "5 nodes, false"])
     })
   )
 

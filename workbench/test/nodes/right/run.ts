@@ -1,6 +1,7 @@
 /** Runs right nodes with the options of `glomers test --strict`. */
 import { Effect } from "effect"
 import { join } from "node:path"
+import * as Retransmissions from "../../../checkers/Retransmissions.ts"
 import * as InProcessTest from "../../../run/InProcessTest.ts"
 import * as TestOptions from "../../../run/TestOptions.ts"
 import { judge } from "../../../run/TestResult.ts"
@@ -50,6 +51,7 @@ export const run = Effect.fnUntraced(function* (
     if (fault === "none" && operations < fewestOperations) {
       problems.push(`seed ${seed}: only ${operations} operations`)
     }
+    problems.push(...Retransmissions.remarks(record, options).map((remark) => `seed ${seed}: ${remark}`))
     // An unknown verdict blames no node: a fault may have lasted for the whole test.
     if (results.validity === false || warnings.length > 0) {
       problems.push(...[...anomalies, ...warnings].map(({ message, name }) => `seed ${seed}: ${name}: ${message}`))

@@ -133,6 +133,12 @@ export class Unfinished {
   #printed = false
   #begin = ""
   #length = 0
+  readonly #isRestart: boolean
+
+  /** A node that is restarted has answered `init` before, so it is known to flush its output. */
+  constructor(isRestart = false) {
+    this.#isRestart = isRestart
+  }
 
   /** Adds the next piece of text, and returns it. Fails like {@link decodeLine} if the line is too long. */
   note(text: string): Result.Result<string, string> {
@@ -148,7 +154,10 @@ export class Unfinished {
   /** A problem with the output so far, as the end of a sentence about the node. */
   complaint(): string | undefined {
     if (!this.#printed) {
-      return "has printed nothing on stdout: output that is buffered has to be flushed after each message"
+      return this.#isRestart
+        ? "has printed nothing on stdout since its restart"
+        : "has printed nothing on stdout: either its code that replies is not reached, or its output is buffered and " +
+            "has to be flushed after each message"
     }
     const begin = `${this.#begin}${this.#length > this.#begin.length ? "…" : ""}`
     return this.#length === 0

@@ -16,13 +16,19 @@ const check = Effect.fnUntraced(function* (operations: ReadonlyArray<string>, ..
 })
 
 layer(NodeServices.layer, { excludeTestServices: true })("glomers check of a register", (it) => {
-  it.effect("suggests --initial-value if a read returns a 0 that no operation wrote", () =>
+  it.effect.each([
+    { history: ["ok read 0", "ok write 5", "ok read 5"], helps: true },
+    { history: ["ok read 0", "ok write 7", "ok read 7", "ok write 0"], helps: true },
+    { history: ["ok cas [0 1]", "ok cas [1 0]", "ok read 0"], helps: true },
+    { history: ["info write 5", "ok write 6", "ok read 0"], helps: false },
+    { history: ["ok write 0", "ok write 5", "ok read 0"], helps: false },
+    { history: ["ok read 1"], helps: false }
+  ])("suggests --initial-value 0 exactly if that explains the answer: $history", ({ helps, history }) =>
     Effect.gen(function* () {
-      const history = ["ok read 0", "ok write 5", "ok read 5"]
       const { code, stdout } = yield* check(history)
       assert.strictEqual(code, 1)
-      assert.match(stdout, /No operation wrote 0: .* --initial-value 0/)
-      assert.strictEqual((yield* check(history, "--initial-value", "0")).code, 0)
+      assert.strictEqual(/No operation wrote 0 .* --initial-value 0/.test(stdout), helps)
+      assert.strictEqual((yield* check(history, "--initial-value", "0")).code, helps ? 0 : 1)
     })
   )
 

@@ -1,0 +1,54 @@
+import { assert, it } from "@effect/vitest"
+import * as Retransmissions from "../../checkers/Retransmissions.ts"
+import type { Journal } from "../../record/Journal.ts"
+
+/** The remarks about 20 seconds, in each of which n0 sends n1 some bodies. Replies go the other way. */
+const remarksOf = (bodiesAt: (second: number) => ReadonlyArray<object>, arrives = true) => {
+  let id = 0
+  const journal = Array.from({ length: 20 }, (_, second) =>
+    bodiesAt(second).flatMap((body) => {
+      const [src, dest] = "in_reply_to" in body ? ["n1", "n0"] : ["n0", "n1"]
+      const message = { id: id++, src, dest, body }
+      return (arrives ? ["send", "recv"] : ["send"]).map((event) => ({
+        event,
+        message,
+        timeNanos: second * 1e9,
+        size: 9
+      }))
+    })
+  ).flat() as unknown as Journal
+  return Retransmissions.remarks({ journal }, { nodeCount: 2, concurrency: 2 })
+}
+
+const copy = (msg_id: number, value: number) => ({ type: "copy", msg_id, value })
+const reply = (in_reply_to: number) => ({ type: "copy_ok", in_reply_to })
+
+it("names a request that is repeated with its id until the end, and never answered", () => {
+  assert.deepStrictEqual(
+    remarksOf(() => [copy(1, 7)]),
+    [
+      "No copy between nodes was ever answered, although each had a msg_id and 20 of 20 arrived. " +
+        "They were still being repeated at the end."
+    ]
+  )
+})
+
+it("names requests that are repeated side by side with new ids", () => {
+  assert.lengthOf(
+    remarksOf((second) => [copy(2 * second + 1, 7), copy(2 * second + 2, 8)]),
+    1
+  )
+})
+
+it.each<[string, (second: number) => ReadonlyArray<object>]>([
+  ["a heartbeat with a new id each time", (second) => [copy(second + 1, 7)]],
+  ["a heartbeat whose library writes the id 0", () => [copy(0, 7)]],
+  ["gossip whose content changes at the end", (second) => [copy(second + 1, second < 18 ? 7 : 8)]],
+  ["messages without an id", () => [7, 8].map((value) => ({ type: "copy", value }))],
+  ["requests that are answered", () => [copy(1, 7), reply(1)]],
+  ["requests of which one was answered", (second) => [copy(1, 7), ...(second === 0 ? [copy(2, 8), reply(2)] : [])]],
+  ["requests that are no longer repeated", (second) => (second < 10 ? [copy(1, 7)] : [{ type: "alive" }])],
+  ["a request that has only just arrived", (second) => (second === 19 ? [copy(1, 7), copy(1, 7)] : [])]
+])("says nothing about %s", (_, bodiesAt) => assert.isEmpty(remarksOf(bodiesAt)))
+
+it("says nothing about requests that never arrived", () => assert.isEmpty(remarksOf(() => [copy(1, 7)], false)))
