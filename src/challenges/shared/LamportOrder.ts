@@ -25,9 +25,9 @@ export interface LamportOrder {
 }
 
 /**
- * A tick of a Lamport clock. The limit does not depend on the receiver, so all nodes reject the same items. At the rate
- * of `Ticks.perMilli`, a node stays below it even if its wall clock is wrong by a century. With 500 nodes, positions
- * are still safe integers.
+ * A tick of a Lamport clock. All nodes reject a tick above the same maximum, which keeps the positions of 500 nodes
+ * within the safe integers. At the rate of `Ticks.perMilli`, a node stays below that maximum even if its wall clock is
+ * wrong by a century.
  */
 export const Tick = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 2 ** 44 }))
 

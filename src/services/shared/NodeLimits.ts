@@ -77,7 +77,7 @@ const sizes = {
   retainedItems: 100_000,
   /** The maximum characters in the items of one log that are kept for peers, and in the items kept after a gap. */
   retainedCharacters: 64 << 20,
-  /** How many positions past a gap in a log a replica buffers items. Items further ahead are requested again later. */
+  /** The maximum number of separate runs of items that a log keeps behind gaps. Further runs are requested again. */
   earlyItems: 10_000,
   /** The number of a node's items unconfirmed by peers at which the node's pushes start to ask for a confirmation. */
   unconfirmedItems: 2_500,

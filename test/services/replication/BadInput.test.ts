@@ -128,11 +128,11 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("discards a run that is far beyond a gap", () =>
+  it.effect("keeps nothing but the items of a run that is far beyond a gap, and goes on", () =>
     Effect.gen(function* () {
       const { delivered, retained, send } = yield* start()
       yield* send("n0", { have: [2 ** 40, 0, 0], runs: [[0, 2 ** 40 - 2, [1, 2]]] })
-      assert.strictEqual(yield* retained, 0)
+      assert.strictEqual(yield* retained, 2)
       yield* send("n0", { have: [1, 0, 0], runs: [[0, 0, [5]]] })
       assert.deepStrictEqual(delivered, [["n0", 5]])
     })

@@ -91,8 +91,8 @@ describe("replication on slow links", () => {
       for (const first of Array.range(1, 20)) {
         yield* send("n0", { logs, have: [21, 0, 0], runs: [[0, first, [first]]] })
       }
-      // A list of one number counts as 11 characters.
-      assert.strictEqual(yield* retained, 5)
+      // A number counts as 8 characters.
+      assert.strictEqual(yield* retained, 7)
     })
   )
 
@@ -164,7 +164,7 @@ describe("replication on slow links", () => {
 
   it.effect("keeps the items that are appended during a snapshot, so that no second snapshot is needed", () =>
     Effect.gen(function* () {
-      const cluster = yield* start({ sizes: { retainedItems: 4, earlyItems: 4 } })
+      const cluster = yield* start({ sizes: { retainedItems: 4 } })
       yield* cluster.isolate("n1")
       yield* cluster.burst("n0", 30)
       yield* pass("1 second")

@@ -87,7 +87,7 @@ const ofWork = {
   gossipItems: [8, 32],
   gossipParts: [2, 4],
   retainedItems: [16, 64],
-  earlyItems: [4, 16],
+  earlyItems: [2, 4],
   abbreviatedPeers: [2, 4],
   keptViews: [2, 4],
   snapshotMillis: [1_000, 3_000],

@@ -11,7 +11,10 @@ import { isAwaited, isSettled } from "./Settling.ts"
 export const onNewItems = (replica: Reports.Replica): void =>
   isDue(replica) ? Reports.send(replica, collectorOf(replica)!) : undefined
 
-/** Whether an idle node should ask the collector: a report is due, or the application waits for the view to settle. */
+/**
+ * Whether an idle node should compare its counts with the collector, instead of with another peer. It should if the
+ * collector needs its counts, or if its application waits for all nodes to agree on the logs, which the collector sees.
+ */
 export const isToAsk = (replica: Reports.Replica): boolean => isDue(replica) || isAwaited(replica)
 
 /** The collector, if a report to it is soon due, so that a push should carry that report. */
@@ -22,4 +25,4 @@ export const toInform = (replica: Reports.Replica): Peer | undefined =>
 const isDue = (replica: Reports.Replica): boolean =>
   collectorOf(replica) !== undefined &&
   Reports.sinceCollected(replica) >= replica.settings.millis.reportAfter &&
-  (!isSettled(replica) || replica.logs.all.some(({ items }) => items.length > 0))
+  (!isSettled(replica) || replica.logs.all.some(({ early, items }) => items.length + early.length > 0))

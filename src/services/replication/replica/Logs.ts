@@ -32,11 +32,16 @@ export interface Log {
   pushed: number
   /** How many items of this log all nodes have, as far as this replica knows. */
   stable: number
-  /** The items from `start` on. Those beyond `count` arrived early, with holes between them. */
+  /** The items from `start` to `count`. */
   readonly items: Array<Schema.Json>
-  /** The estimated number of characters in the items from `start` to `count`. */
+  /** The estimated number of characters in `items`. */
   readonly characters: number
-  /** The estimated number of characters in the items that have arrived after a gap, since the log last had no gap. */
+  /**
+   * The items that have arrived behind a gap, in runs that ascend and do not overlap. They are kept however long the
+   * gap is. Otherwise every new item would cross the link a second time, and the gap would never close under load.
+   */
+  readonly early: Array<{ readonly first: number; readonly items: Array<Schema.Json> }>
+  /** The estimated number of characters in the early items. */
   readonly earlyCharacters: number
   /** Whether the log is closed, and the replica has all of its items that can still arrive. See `Settling`. */
   readonly isRetired: boolean
@@ -102,6 +107,7 @@ export const positionOf = (logs: Logs, name: LogName): Position => {
     stable: 0,
     items: [],
     characters: 0,
+    early: [],
     earlyCharacters: 0,
     isRetired: false
   })
@@ -117,7 +123,10 @@ export const positionOf = (logs: Logs, name: LogName): Position => {
 }
 
 /** Drops the items of a closed log that have arrived early, behind a gap. */
-const dropEarly = (log: Log): void => void (log.items.length = log.count - log.start)
+const dropEarly = (log: Types.Mutable<Log>): void => {
+  log.early = []
+  log.earlyCharacters = 0
+}
 
 /** Ends a closed log of which all nodes have had the same items. */
 export const retire = (log: Types.Mutable<Log>): void => {
@@ -142,28 +151,22 @@ export const isBehind = ({ all }: Logs, other: Counts): boolean =>
 export const isAhead = ({ all }: Logs, other: Counts): boolean =>
   all.some(({ count, position }) => count > (other[position] ?? 0))
 
-/** Appends an item to a log of this node. */
-export const append = (log: Log, item: Schema.Json): void => {
-  log.items[log.count - log.start] = item
-  countNext(log)
-}
-
-const countNext = (log: Types.Mutable<Log>): void => {
-  log.characters += estimateLength(log.items[log.count - log.start])
+/** Appends the next item to a log. */
+export const append = (log: Types.Mutable<Log>, item: Schema.Json): void => {
+  log.items.push(item)
+  log.characters += estimateLength(item)
   log.count += 1
 }
 
 /** Up to `max` ranges of the items that this replica lacks, and that a replica with the counts `upTo` has. */
 export const missing = ({ all }: Logs, upTo: Counts, max: number): ReadonlyArray<Range> => {
   const ranges: Array<Range> = []
-  for (const { count, items, position, start } of all) {
+  for (const { count, early, position } of all) {
     const end = upTo[position] ?? 0
     let first = count
-    for (let seq = count; seq < Math.min(end, start + items.length); seq++) {
-      if (items[seq - start] !== undefined) {
-        ranges.push([position, first, seq])
-        first = seq + 1
-      }
+    for (const run of early) {
+      ranges.push([position, first, Math.min(run.first, end)])
+      first = run.first + run.items.length
     }
     ranges.push([position, first, end])
   }
@@ -179,30 +182,48 @@ export const add = (
   limits: NodeLimits
 ): readonly [first: number, items: Items] => {
   const log: Types.Mutable<Log> = logs.all[position]!
-  if (log.items.length === log.count - log.start) {
-    log.earlyCharacters = 0
-  }
-  const isEarly = first > log.count
-  if (isEarly) {
-    if (limits.markIfReached("retainedCharacters", log.earlyCharacters)) {
-      return [log.count, []]
-    }
-    log.earlyCharacters += estimateLength(items)
-  }
+  const before = log.count
   for (const [index, item] of items.entries()) {
     const seq = first + index
-    if (seq >= log.count && !(isEarly && limits.markIfReached("earlyItems", seq - log.count))) {
-      log.items[seq - log.start] = isReadable(item) ? item : tombstone(nameOf(log), seq)
+    const readable = isReadable(item) ? item : tombstone(nameOf(log), seq)
+    if (seq === log.count) {
+      append(log, readable)
+    } else if (seq > log.count && !limits.markIfReached("retainedCharacters", log.earlyCharacters)) {
+      keepEarly(log, seq, readable, limits)
     }
   }
-  const before = log.count
-  while (log.items[log.count - log.start] !== undefined) {
-    countNext(log)
-  }
+  appendEarly(log)
   if (log.count > before && isClosed(logs, position)) {
     logs.view = undefined
   }
-  return [before, log.items.slice(before - log.start, log.count - log.start)]
+  return [before, log.items.slice(before - log.start)]
+}
+
+/** Keeps an item that has arrived behind a gap, unless it is a duplicate. */
+const keepEarly = (log: Types.Mutable<Log>, seq: number, item: Schema.Json, limits: NodeLimits): void => {
+  const index = log.early.findLastIndex(({ first }) => first <= seq)
+  const run = log.early[index]
+  const end = run === undefined ? log.count : run.first + run.items.length
+  if (seq === end) {
+    run!.items.push(item)
+    log.earlyCharacters += estimateLength(item)
+  } else if (seq > end && !limits.markIfReached("earlyItems", log.early.length)) {
+    log.early.splice(index + 1, 0, { first: seq, items: [item] })
+    log.earlyCharacters += estimateLength(item)
+  }
+}
+
+/** Appends the early items that no longer have a gap before them, and forgets those that the log already counts. */
+const appendEarly = (log: Types.Mutable<Log>): void => {
+  while (log.early.length > 0 && log.early[0]!.first <= log.count) {
+    const { first, items } = log.early.shift()!
+    for (const [index, item] of items.entries()) {
+      log.earlyCharacters -= estimateLength(item)
+      if (first + index === log.count) {
+        append(log, item)
+      }
+    }
+  }
 }
 
 /**
@@ -228,7 +249,7 @@ export const skip = (logs: Logs, position: Position, count: number): void => {
 
 /** Drops the items of a log whose numbers are below `before`. */
 export const drop = (log: Types.Mutable<Log>, before: number): void => {
-  for (const item of log.items.splice(0, before - log.start).slice(0, log.count - log.start)) {
+  for (const item of log.items.splice(0, before - log.start)) {
     log.characters -= estimateLength(item)
   }
   log.start = Math.max(log.start, before)

@@ -217,7 +217,7 @@ const checkInvariants = (replica: Replica): void => {
   invariant(!Logs.isClosed(logs, own.at(-1)!), "a node appends to its newest log")
   invariant(Confirmation.unconfirmed(replica) >= 0, "only appended items are confirmed")
   for (const { count, items, pushed, stable, start } of logs.all) {
-    invariant(start <= count && count <= start + items.length, "every counted item is kept or was dropped")
+    invariant(count === start + items.length, "every counted item is kept or was dropped")
     invariant(pushed <= count && stable <= count, "only counted items are pushed or stable")
   }
 }

@@ -26,7 +26,7 @@ export const of = (replica: Confirmation.Replica): Status => {
     since: () => logs.all.reduce((earliest, { incarnation }) => Math.min(earliest, incarnation), Infinity),
     version: () =>
       settings.nodeIds.map((_, node) => (node in logs.newest ? reportedCount(replica, logs.newest[node]!) : 0)),
-    // `reduce` skips the holes between items that arrived early.
-    retained: () => logs.all.reduce((sum, { items }) => items.reduce((count: number) => count + 1, sum), 0)
+    retained: () =>
+      [...logs.all, ...logs.all.flatMap(({ early }) => early)].reduce((sum, { items }) => sum + items.length, 0)
   }
 }

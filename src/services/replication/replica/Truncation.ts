@@ -56,8 +56,9 @@ const truncate = (logs: Logs.Logs, peers: ReadonlyArray<Peer>): void => {
  * Drops the older half of a log that has become too long, although a peer may lack these items. That peer will receive
  * a snapshot, so a node that is down for long does not fill the memory of the others.
  *
- * While a peer is catching up, that would make it start again. So the log may then grow by the length of the snapshot:
- * if the peer's link is faster than the log grows, no more than that is appended during the transfer.
+ * A peer that is catching up still needs the items that were appended meanwhile. If they were dropped, the peer would
+ * have to fetch another snapshot. So the log may then exceed its limit by the length of the snapshot. That is enough if
+ * the transfer is faster than the log grows.
  */
 export const limit = ({ now, settings: { hasSnapshots, limits }, truncation }: Replica, log: Logs.Log): void => {
   const isServing = now - truncation.servedAt < limits.snapshotMillis
