@@ -96,6 +96,19 @@ describe("replication on slow links", () => {
     })
   )
 
+  it.effect("asks for a confirmation with only a few of its pushes while many items are unconfirmed", () =>
+    Effect.gen(function* () {
+      const cluster = yield* start({ sizes: { unconfirmedItems: 40 } })
+      yield* cluster.isolate("n1")
+      yield* cluster.burst("n0", 39)
+      yield* pass("100 millis")
+      const before = cluster.sent.length
+      yield* atRate(12, "100 millis", () => cluster.add("n0"))
+      const pushes = cluster.sent.slice(before).filter(({ body }) => JSON.stringify(body).length > length)
+      assert.deepStrictEqual([pushes.length, pushes.filter(({ body }) => "ask" in body).length], [12, 3])
+    })
+  )
+
   it.effect("brings a node up to date from one peer at a time", () =>
     Effect.gen(function* () {
       const cluster = yield* start({ nodes: 4 })

@@ -20,10 +20,12 @@ export interface Replica extends Offers.Replica {
     awaited: number
     /** The peer that has confirmed items last, and so is probably alive. */
     confirmer: NodeId | undefined
+    /** How many items this node had appended when a push last asked because many were unconfirmed. */
+    askedAt: number
   }
 }
 
-export const make = (): Replica["confirmation"] => ({ confirmed: 0, awaited: 0, confirmer: undefined })
+export const make = (): Replica["confirmation"] => ({ confirmed: 0, awaited: 0, confirmer: undefined, askedAt: 0 })
 
 /** Notes that the application waits until some peer has `count` of this node's items. */
 export const onWanted = (replica: Replica, count: number): void => {
@@ -34,16 +36,29 @@ export const onWanted = (replica: Replica, count: number): void => {
   replica.confirmation.awaited = Math.max(awaited, count)
 }
 
-/**
- * The target that a push asks to confirm its items at once, if any. A node also asks once many of its items are
- * unconfirmed, as a peer without items of its own is silent.
- */
+/** The target that a push asks to confirm its items at once, if any. */
 export const chooseTarget = (replica: Replica, targets: ReadonlyArray<Peer>): Peer | undefined => {
   const { confirmation, settings } = replica
-  const isAsking = settings.wantsConfirmation || settings.limits.markIfReached("unconfirmedItems", unconfirmed(replica))
+  const isAsking = settings.wantsConfirmation || takeTurnToAsk(replica)
   return isAsking && targets.length > 0
     ? (targets.find(({ id }) => id === confirmation.confirmer) ?? oneOf(replica, targets))
     : undefined
+}
+
+/**
+ * A node also asks once many of its items are unconfirmed, as a peer without items of its own is silent. Only a few of
+ * its pushes then ask. If all did, the replies would overfill a busy link, and the items would stay unconfirmed.
+ */
+const takeTurnToAsk = (replica: Replica): boolean => {
+  const {
+    confirmation,
+    settings: { limits }
+  } = replica
+  const isDue =
+    limits.markIfReached("unconfirmedItems", unconfirmed(replica)) &&
+    appendedCount(replica) - confirmation.askedAt >= limits.unconfirmedItems / 10
+  confirmation.askedAt = isDue ? appendedCount(replica) : confirmation.askedAt
+  return isDue
 }
 
 export const confirmed = ({ confirmation }: Replica): number => confirmation.confirmed
