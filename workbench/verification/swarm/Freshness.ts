@@ -17,7 +17,10 @@ export const problems = (run: Run): ReadonlyArray<string> =>
   missedWrites(run, (write, read) => dueAt(run, write, read.node, read.ended) < read.began)
 
 /** Describes each read that lacks an earlier write, although that write `isDue`. */
-export const missedWrites = (run: Run, isDue: (write: Sighting, read: Sighting) => boolean): ReadonlyArray<string> =>
+export const missedWrites = (
+  run: Pick<Run, "sightings">,
+  isDue: (write: Sighting, read: Sighting) => boolean
+): ReadonlyArray<string> =>
   [...Map.groupBy(run.sightings, ({ view }) => view.of).values()].flatMap((same) => {
     const writes = same.filter(isWrite)
     return same.filter(isRead).flatMap((read) => {

@@ -16,8 +16,13 @@ import type { Conditions } from "./Conditions.ts"
 import type { Meter } from "./Meter.ts"
 import type { Subject } from "./Subjects.ts"
 
-export const make = ({ challenge }: Subject, layer: NodeProgram.NodeLayer, conditions: Conditions, meter: Meter) => {
-  const { durability, nodes, speeds, trouble } = conditions
+interface Setting extends Pick<Conditions, "durability" | "nodes"> {
+  readonly speeds: Pick<Conditions["speeds"], "stdout">
+  readonly trouble: Pick<Conditions["trouble"], "kinds">
+}
+
+export const make = ({ challenge }: Subject, layer: NodeProgram.NodeLayer, setting: Setting, meter: Meter) => {
+  const { durability, nodes, speeds, trouble } = setting
   /** The processes that are running. A process is ready once it has answered `init`. */
   const processes = new Map<NodeId, { isReady: boolean }>()
   const problems: Array<string> = []
