@@ -40,12 +40,12 @@ const near = (nodes: number, characters: number): Load => ({
 const far = (nodes: number, characters: number): Load => ({ ...near(nodes, characters), hopMillis: 100, rate: 25 })
 
 /**
- * The values are so long that the busiest link needs about the lowest promised speed. The counter has no values, and its
- * batches keep its links far below that speed.
+ * The values are so long that the busiest link needs about the lowest promised speed. The counter has no values, and
+ * its batches keep its links far below that speed.
  */
 const loads: { readonly [challenge: string]: ReadonlyArray<Load> } = {
   "3c": [near(5, 6_500), far(5, 1_100)],
-  "3e": [near(5, 6_000), far(10, 1_000)],
+  "3e": [near(5, 6_000), far(9, 1_000)],
   "4": [near(5, 0), far(3, 0)],
   "5b": [near(5, 5_000), far(2, 1_000)],
   "5c": [near(3, 15_000), far(2, 2_000)],

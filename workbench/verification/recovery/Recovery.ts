@@ -1,6 +1,6 @@
 /**
- * Holds a cell to the rule of recovery in `docs/durability.md`. A first run measures the steady load of the busiest link.
- * A second run gives every link twice that speed, adds the fault, and keeps up the load until the rule's time is over.
+ * Holds a cell to the rule of recovery in `docs/durability.md`. A first run measures the load of the busiest link. A
+ * second run gives every link twice that speed, adds the fault, and keeps up the load until the rule's time is over.
  */
 import { Array, Effect } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
@@ -42,8 +42,9 @@ interface Steady {
   /** The characters a second on the busiest link, and in the requests of all clients. */
   readonly linkLoad: number
   readonly writeLoad: number
-  /** The two ends of the busiest link. The first is a node. */
-  readonly ends: readonly [NodeId, NodeId]
+  /** The sender on the busiest link, or its receiver if the sender is a store. */
+  readonly node: NodeId
+  readonly hasPeerMessages: boolean
 }
 
 const measure = Effect.fnUntraced(function* ({ load, network, seconds }: Cluster.Cluster) {
@@ -62,8 +63,12 @@ const measure = Effect.fnUntraced(function* ({ load, network, seconds }: Cluster
   yield* load(to)
   const [link, characters] = [...links].reduce((busiest, other) => (other[1] > busiest[1] ? other : busiest))
   const [src, dest] = link.split(" ") as [NodeId, NodeId]
-  const ends = stores.includes(src) ? ([dest, src] as const) : ([src, dest] as const)
-  return { linkLoad: characters / (to - from), writeLoad: written / (to - from), ends } satisfies Steady
+  return {
+    linkLoad: characters / (to - from),
+    writeLoad: written / (to - from),
+    node: stores.includes(src) ? dest : src,
+    hasPeerMessages: [...links.keys()].some((ends) => !stores.some((store) => ends.includes(store)))
+  } satisfies Steady
 })
 
 /**
@@ -71,7 +76,7 @@ const measure = Effect.fnUntraced(function* ({ load, network, seconds }: Cluster
  * stands in for an owner.
  */
 const missingSeconds = ({ fault, faultSeconds, secondsBefore, subject }: Cell): number =>
-  fault === "restart without a disk" || (fault === "cut" && subject.name === "5b")
+  fault === "restart without a disk" || (fault === "cut" && subject.strategy.needs.read.includes("the store"))
     ? secondsBefore + faultSeconds
     : faultSeconds
 
@@ -85,7 +90,7 @@ const recover = Effect.fnUntraced(function* (cell: Cell, cluster: Cluster.Cluste
 
   // A node without a disk loses the writes that it has not yet passed on.
   const mayBeLost = ({ ended, node }: Sighting) =>
-    cell.fault === "restart without a disk" && node === steady.ends[0] && Math.abs(ended - secondsBefore) < 1
+    cell.fault === "restart without a disk" && node === steady.node && Math.abs(ended - secondsBefore) < 1
   const isDue = (write: Sighting, second: number) =>
     second >= arriveFrom && write.ended + cell.subject.strategy.readAge.seconds < second && !mayBeLost(write)
   // Other reads cross the links, so reading the writes of many seconds would add to the load.
@@ -116,7 +121,7 @@ const recover = Effect.fnUntraced(function* (cell: Cell, cluster: Cluster.Cluste
 })
 
 /** Puts the fault in force until this second. */
-const strike = (cell: Cell, cluster: Cluster.Cluster, { ends: [node, partner] }: Steady, end: number) => {
+const strike = (cell: Cell, cluster: Cluster.Cluster, { hasPeerMessages, node }: Steady, end: number) => {
   const { network, nodes, seconds } = cluster
   const meanwhile = cluster.until(end)
   const interfering = (interference: NonNullable<typeof network.interference>) =>
@@ -136,9 +141,9 @@ const strike = (cell: Cell, cluster: Cluster.Cluster, { ends: [node, partner] }:
               drawn.map((millis) => (stores.includes(dest) ? Math.max(millis, 1000 * (end - seconds())) : millis))
           })
         : cluster.paused(node, meanwhile)
-    // The nodes of the counter exchange no messages, so there the node loses its store.
+    // If the nodes exchange no messages, as in the counter, the node is cut off from its store instead.
     case "cut": {
-      const others = cell.subject.name === "4" ? [partner] : nodes
+      const others = hasPeerMessages ? nodes : stores
       const isCut = (one: NodeId, other: NodeId) => one === node && others.includes(other) && seconds() < end
       return interfering({
         isCut: (src, dest) => isCut(src, dest) || isCut(dest, src),

@@ -2,11 +2,11 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { cells } from "../../../verification/recovery/Cells.ts"
 import * as Recovery from "../../../verification/recovery/Recovery.ts"
-import * as Share from "../../gate/Share.ts"
+import { sample } from "../../support/sweep.ts"
 
 describe("on links that carry twice the load, the cluster recovers in the promised time:", () => {
   const recovering = cells.filter(({ subject }) => subject.name !== "5b")
-  for (const cell of Share.tenth(Share.current, recovering)) {
+  for (const cell of sample(recovering, 4)) {
     it.effect(cell.name, () =>
       Effect.map(Recovery.run(cell, "1"), ({ problems, ...figures }) =>
         assert.deepStrictEqual(problems, [], JSON.stringify(figures))
