@@ -37,20 +37,20 @@ const near = (nodes: number, characters: number): Load => ({
 })
 
 /** More and shorter values, on links with the longest hops that the promise covers. */
-const far = (nodes: number, characters: number): Load => ({ ...near(nodes, characters), hopMillis: 100, rate: 25 })
+const far = (nodes: number, characters: number): Load => ({ ...near(nodes, characters), hopMillis: 100, rate: 15 })
 
 /**
  * The values are so long that the busiest link needs about the lowest promised speed. The counter has no values, and
  * its batches keep its links far below that speed.
  */
 const loads: { readonly [challenge: string]: ReadonlyArray<Load> } = {
-  "3c": [near(5, 6_500), far(5, 1_100)],
-  "3e": [near(5, 6_000), far(9, 1_000)],
+  "3c": [near(5, 6_500), far(5, 1_900)],
+  "3e": [near(5, 6_000), far(9, 1_800)],
   "4": [near(5, 0), far(3, 0)],
-  "5b": [near(5, 5_000), far(2, 1_000)],
-  "5c": [near(3, 15_000), far(2, 2_000)],
-  "6c": [near(3, 15_000), far(2, 2_000)],
-  "lin-kv": [near(5, 5_000), far(3, 1_000)]
+  "5b": [near(5, 5_000), far(2, 1_700)],
+  "5c": [near(3, 15_000), far(2, 3_400)],
+  "6c": [near(3, 15_000), far(2, 3_400)],
+  "lin-kv": [near(5, 5_000), far(3, 1_500)]
 }
 
 /** So many short values that each node misses thousands of items, and that the number of messages fills the links. */
