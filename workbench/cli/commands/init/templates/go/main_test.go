@@ -1,33 +1,35 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
-	"strings"
+	"io"
 	"testing"
 )
 
-// talk sends requests to a new node n1 and returns its replies by msg_id.
-func talk(t *testing.T, bodies ...Body) map[float64]Body {
+// talk sends requests to a new node n0 and returns its replies by msg_id. Its calls succeed, and every key holds 0.
+func talk(t *testing.T, bodies ...Body) map[int]Body {
 	t.Helper()
-	init := Body{"type": "init", "node_id": "n1", "node_ids": []string{"n1", "n2"}}
-	var input strings.Builder
-	for id, body := range append([]Body{init}, bodies...) {
-		if err := json.NewEncoder(&input).Encode(message{"c1", "n1", with(body, Body{"msg_id": id})}); err != nil {
-			t.Fatal(err)
+	nodeInput, input := io.Pipe()
+	output, nodeOutput := io.Pipe()
+	defer input.Close()
+	go func() { nodeOutput.CloseWithError(newNode(nodeOutput).Run(nodeInput)) }()
+	encoder, decoder := json.NewEncoder(input), json.NewDecoder(output)
+	init := Body{"type": "init", "node_id": "n0", "node_ids": []string{"n0"}}
+	replies := map[int]Body{}
+	for id, request := range append([]Body{init}, bodies...) {
+		encoder.Encode(message{"c1", "n0", with(request, Body{"msg_id": id})})
+		for replies[id] == nil {
+			var m message
+			if err := decoder.Decode(&m); err != nil {
+				t.Fatal(err)
+			}
+			if _, isReply := m.Body["in_reply_to"]; isReply {
+				replies[id] = m.Body
+			} else if call, isCall := m.Body["msg_id"]; isCall {
+				reply := Body{"type": m.Body["type"].(string) + "_ok", "in_reply_to": call, "value": 0}
+				encoder.Encode(message{m.Dest, "n0", reply})
+			}
 		}
-	}
-	var output bytes.Buffer
-	if err := newNode(&output).Run(strings.NewReader(input.String())); err != nil {
-		t.Fatal(err)
-	}
-	replies := map[float64]Body{}
-	for decoder := json.NewDecoder(&output); decoder.More(); {
-		var reply message
-		if err := decoder.Decode(&reply); err != nil {
-			t.Fatal(err)
-		}
-		replies[reply.Body["in_reply_to"].(float64)] = reply.Body
 	}
 	return replies
 }

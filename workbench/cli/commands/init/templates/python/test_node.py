@@ -1,4 +1,4 @@
-"""Starts the node as `glomers test` does, and talks to it."""
+"""Starts the node, and talks to it without a cluster."""
 
 import json
 import subprocess
@@ -7,15 +7,26 @@ import unittest
 
 
 def talk(*bodies):
-    """Sends requests to a new node n1 and returns its replies by msg_id."""
-    init = {"type": "init", "node_id": "n1", "node_ids": ["n1", "n2"]}
-    requests = [
-        json.dumps({"src": "c1", "dest": "n1", "body": {**body, "msg_id": msg_id}})
-        for msg_id, body in enumerate([init, *bodies])
-    ]
-    ended = subprocess.run([sys.executable, "node.py"], input="\n".join(requests), capture_output=True, text=True)
-    replies = [json.loads(line)["body"] for line in ended.stdout.splitlines()]
-    return {reply["in_reply_to"]: reply for reply in replies}
+    """Sends requests to a new node n0 and returns its replies by msg_id. Its calls succeed, and every key holds 0."""
+    init = {"type": "init", "node_id": "n0", "node_ids": ["n0"]}
+    replies = {}
+    node = subprocess.Popen([sys.executable, "node.py"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+
+    def send(src, body):
+        print(json.dumps({"src": src, "dest": "n0", "body": body}), file=node.stdin, flush=True)
+
+    for msg_id, request in enumerate([init, *bodies]):
+        send("c1", {**request, "msg_id": msg_id})
+        while msg_id not in replies:
+            message = json.loads(node.stdout.readline())
+            body = message["body"]
+            if "in_reply_to" in body:
+                replies[body["in_reply_to"]] = body
+            elif "msg_id" in body:
+                send(message["dest"], {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"], "value": 0})
+    node.kill()
+    node.communicate()
+    return replies
 
 
 class NodeTest(unittest.TestCase):

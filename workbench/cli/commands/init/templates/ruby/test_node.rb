@@ -1,18 +1,25 @@
-# Starts the node as `glomers test` does, and talks to it.
+# Starts the node, and talks to it without a cluster.
 
 require "json"
 require "minitest/autorun"
-require "open3"
 
 class NodeTest < Minitest::Test
-  # Sends requests to a new node n1 and returns its replies by msg_id.
+  # Sends requests to a new node n0 and returns its replies by msg_id. Its calls succeed, and every key holds 0.
   def talk(*bodies)
-    init = { type: "init", node_id: "n1", node_ids: %w[n1 n2] }
-    requests = [init, *bodies].each_with_index.map do |body, msg_id|
-      JSON.generate({ src: "c1", dest: "n1", body: body.merge(msg_id: msg_id) })
+    node = IO.popen(%w[ruby node.rb], "r+")
+    write = ->(src, body) { node.puts(JSON.generate({ src: src, dest: "n0", body: body })) }
+    [{ type: "init", node_id: "n0", node_ids: %w[n0] }, *bodies].each_with_index.map do |request, msg_id|
+      write.call("c1", request.merge(msg_id: msg_id))
+      loop do
+        dest, body = JSON.parse(node.readline).values_at("dest", "body")
+        break body if body.key?("in_reply_to")
+
+        write.call(dest, { type: "#{body["type"]}_ok", in_reply_to: body["msg_id"], value: 0 }) if body.key?("msg_id")
+      end
     end
-    output, = Open3.capture2("ruby", "node.rb", stdin_data: requests.join("\n"))
-    output.lines.map { |line| JSON.parse(line)["body"] }.to_h { |reply| [reply["in_reply_to"], reply] }
+  ensure
+    Process.kill("TERM", node.pid)
+    node.close
   end
 
   def test_echoes

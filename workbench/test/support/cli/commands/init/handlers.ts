@@ -3,6 +3,7 @@
  *
  * `relay` calls n2, and `forward` passes its request on to n2 and the reply back. `unencodable` replies with a value
  * that JSON cannot express. During `init`, n3 calls n2, and n4 starts background work as the template's comment says.
+ * n0, which the template's own test starts, sets up a key.
  */
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -49,6 +50,7 @@ const handlers = {
     node.on("forward", (src, body) => node.call("n2", body))
     node.on("unencodable", () => ({ value: 1n }))
     node.on("init", async () => {
+      if (node.id === "n0") await node.call("seq-kv", { type: "write", key: "k", value: 0 })
       if (node.id === "n3") await node.call("n2", { type: "ask" })
       if (node.id === "n4") setInterval(() => {}, 100)
     })
@@ -62,6 +64,7 @@ node.on("forward")(lambda src, body: node.call("n2", body))
 node.on("unencodable")(lambda src, body: {"value": {1}})
 @node.on("init")
 def init(src, body):
+    if node.id == "n0": node.call("seq-kv", {"type": "write", "key": "k", "value": 0})
     if node.id == "n3": node.call("n2", {"type": "ask"})
     if node.id == "n4": threading.Thread(target=time.sleep, args=(99,), daemon=True).start()
 $&`
@@ -74,6 +77,7 @@ $&`
     })
     node.Handle("forward", func(_ string, body Body) (Body, error) { return node.Call("n2", body, 1e9) })
     node.Handle("init", func(string, Body) (_ Body, err error) {
+      if node.ID == "n0" { _, err = node.Call("seq-kv", Body{"type": "write", "key": "k", "value": 0}, 1e9) }
       if node.ID == "n3" { _, err = node.Call("n2", Body{"type": "ask"}, 1e9) }
       if node.ID == "n4" { go func() { select {} }() }
       return
@@ -89,6 +93,7 @@ $&`
     "forward" => _node.call("n2", body.clone(), std::time::Duration::from_secs(1)).await,
     "init" => {
       let (second, node) = (std::time::Duration::from_secs(1), _node.clone());
+      if node.id == "n0" { node.call("seq-kv", object([("type", "write".into()), ("key", "k".into()), ("value", "v".into())]), second).await?; }
       if node.id == "n3" { node.call("n2", object([("type", "ask".into())]), second).await?; }
       if node.id == "n4" { _node.spawn(async move { loop { node.sleep(second).await } }) }
       Ok(object([]))
@@ -100,6 +105,7 @@ $&`
     node.on("forward") { |_, body| node.call("n2", body) }
     node.on("unencodable") { { value: Float::NAN } }
     node.on("init") do
+      node.call("seq-kv", { type: "write", key: "k", value: 0 }) if node.id == "n0"
       node.call("n2", { type: "ask" }) if node.id == "n3"
       node.id == "n4" ? node.background { loop { node.sleep(0.1) } } : {}
     end
@@ -110,6 +116,7 @@ $&`
     `node.on("relay", (src, body) -> Map.of("value", node.call("n2", Map.of("type", "ask")).get("value")));
     node.on("forward", (src, body) -> node.call("n2", body));
     node.on("init", (src, body) -> {
+      if (node.id.equals("n0")) node.call("seq-kv", Map.of("type", "write", "key", "k", "value", 0));
       if (node.id.equals("n3")) node.call("n2", Map.of("type", "ask"));
       if (node.id.equals("n4")) new Thread(() -> { for (;;) java.util.concurrent.locks.LockSupport.park(); }).start();
       return Map.of();
