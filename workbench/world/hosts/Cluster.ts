@@ -2,7 +2,7 @@
 import { Duration, Effect, Option, Predicate, type Scope } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import { isClient } from "../../record/isClient.ts"
-import type { CallError, Connect } from "../clients/Client.ts"
+import { answered, type CallError, type Connect } from "../clients/Client.ts"
 import { Init, unmatchedReplies } from "../clients/Replies.ts"
 import type { Network } from "../network/Network.ts"
 import { failureOf, type NodeFailed, type NodeHost, type RunningNode } from "./NodeHost.ts"
@@ -37,10 +37,13 @@ export const run = <A, E, R>(
       call,
       Effect.fnUntraced(function* (error) {
         const log = yield* node.log
-        const complaint = error._tag === "Timeout" ? yield* node.complaint ?? Effect.undefined : undefined
+        const isSilent = error._tag === "Timeout" && error.details[answered] !== true
+        const complaint = isSilent ? yield* node.complaint ?? Effect.undefined : undefined
         const unmatched = unmatchedReplies(network.journal).findLast((reply) => reply.node === node.id)
         const reasons = [error.text, complaint && `it ${complaint}`, unmatched?.text].filter(Predicate.isNotNullish)
-        return yield* failureOf(node.id, `did not answer ${what}: ${reasons.join("; ")}`, log, {
+        const wrongly = error._tag === "MalformedReply" ? "a malformed reply" : "an error"
+        const outcome = isSilent ? `did not answer ${what}` : `answered ${what} with ${wrongly}`
+        return yield* failureOf(node.id, `${outcome}: ${reasons.join("; ")}`, log, {
           exchange: lastExchange(network, node.id)
         })
       })

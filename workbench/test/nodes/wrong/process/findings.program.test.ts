@@ -38,6 +38,14 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers test --bin", (
     })
   )
 
+  it.effect("does not call a node silent that answers init with an error", () =>
+    Effect.gen(function* () {
+      const { code, stderr } = yield* testOf("refuses-init")
+      assert.strictEqual(code, 2)
+      assert.include(stderr, ": n0 answered init with an error: no reply from seq-kv\n")
+    })
+  )
+
   it.effect("shows the init of a node that crashes before the first operation, and keeps the run", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
