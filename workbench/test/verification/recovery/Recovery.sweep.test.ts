@@ -5,8 +5,7 @@ import * as Recovery from "../../../verification/recovery/Recovery.ts"
 import { sample } from "../../support/sweep.ts"
 
 describe("on links that carry twice the load, the cluster recovers in the promised time:", () => {
-  const recovering = cells.filter(({ subject }) => subject.name !== "5b")
-  for (const cell of sample(recovering, 4)) {
+  for (const cell of sample(cells, 4)) {
     it.effect(cell.name, () =>
       Effect.map(Recovery.run(cell, "1"), ({ problems, ...figures }) =>
         assert.deepStrictEqual(problems, [], JSON.stringify(figures))
