@@ -35,10 +35,12 @@ export type Retry = Schedule.Schedule<unknown, RpcError>
 /** Sends the request once, and gives up after {@link RpcTimeout}. */
 export const sendOnce: Schedule.Schedule<unknown> = from(() => Effect.map(RpcTimeout, Schedule.duration))
 
-/** Resends the request after each delay of {@link Resend}, and gives up after {@link RpcTimeout}. */
-export const resendUntilTimeout: Schedule.Schedule<unknown> = from(() =>
-  Effect.zipWith(Effect.map(Resend, stepsOfCall), RpcTimeout, Time.endingAfter)
+const stepsUntilTimeout: Schedule.Schedule<Duration.Duration> = from(() =>
+  Effect.zipWith(Effect.map(Resend, withDefaultSteps), RpcTimeout, Time.endingAfter)
 )
+
+/** Resends the request after each delay of {@link Resend}, and gives up after {@link RpcTimeout}. */
+export const resendUntilTimeout: Schedule.Schedule<unknown> = stepsUntilTimeout
 
 /** Resends the request after each delay of {@link Resend}, and never gives up, however slow the network is. */
 export const resendUntilAnswered: Schedule.Schedule<unknown> = from(() =>
@@ -80,8 +82,10 @@ export const WaitTimeout = Context.Reference<Duration.Duration>("glomers/service
 export const Resend = Context.Reference<Schedule.Schedule<unknown>>("glomers/services/Policy/Resend", {
   defaultValue: () =>
     Schedule.spaced("300 millis").pipe(
-      Schedule.upTo({ times: 14 }),
-      Schedule.concat(backOff("600 millis", "1200 millis")),
+      // Every read of a store starts this schedule, and `Schedule.concat` takes much longer to start.
+      Schedule.modifyDelay(({ attempt, duration }) =>
+        Effect.succeed(attempt <= 14 ? duration : Duration.times(duration, attempt === 15 ? 2 : 4))
+      ),
       Schedule.jittered
     )
 })
@@ -106,7 +110,7 @@ export const UpdateRetry = Context.Reference<Retry>("glomers/services/Policy/Upd
   defaultValue: () =>
     backOff("1 millis", "100 millis").pipe(
       Schedule.jittered,
-      upToWaitTimeout,
+      endingAfterWaitTimeout,
       after("PreconditionFailed", "KeyAlreadyExists", "KeyDoesNotExist", "TemporarilyUnavailable", "TxnConflict")
     )
 })
@@ -117,7 +121,10 @@ export const backOff = (first: Duration.Input, max: Duration.Input): Schedule.Sc
 
 /** Ends a schedule of retries after {@link WaitTimeout}. */
 export const upToWaitTimeout = (schedule: Schedule.Schedule<unknown>): Schedule.Schedule<unknown> =>
-  Time.monotonic(from(() => Effect.map(WaitTimeout, (duration) => Schedule.upTo(schedule, { duration }))))
+  Time.monotonic(endingAfterWaitTimeout(schedule))
+
+const endingAfterWaitTimeout = (schedule: Schedule.Schedule<unknown>): Schedule.Schedule<unknown> =>
+  from(() => Effect.map(WaitTimeout, (duration) => Schedule.upTo(schedule, { duration })))
 
 /** Continues a schedule of retries only after these errors. */
 export const after =
@@ -138,6 +145,10 @@ export const unlessInvalid = (schedule: Retry): Retry =>
  * {@link RpcTimeout}, or {@link WaitTimeout} if that is infinite.
  */
 export const stepsOfCall = (schedule: Schedule.Schedule<unknown>): Schedule.Schedule<Duration.Duration> =>
+  // The schedule of reads has such steps already, and wrapping it again would only cost time.
+  schedule === stepsUntilTimeout ? stepsUntilTimeout : withDefaultSteps(schedule)
+
+const withDefaultSteps = (schedule: Schedule.Schedule<unknown>): Schedule.Schedule<Duration.Duration> =>
   Schedule.fromStepWithMetadata(
     Effect.zipWith(Schedule.toStep(schedule), defaultStep, (step, standard) => {
       // Each run of the schedule has its own state, as in Effect's schedules.
@@ -161,8 +172,8 @@ const defaultStep: Effect.Effect<Duration.Duration> = Effect.filterOrElse(
 )
 
 /** A schedule that reads the node's settings whenever it starts. */
-function from<Input>(
-  settings: () => Effect.Effect<Schedule.Schedule<unknown, Input>>
-): Schedule.Schedule<unknown, Input> {
+function from<Output, Input>(
+  settings: () => Effect.Effect<Schedule.Schedule<Output, Input>>
+): Schedule.Schedule<Output, Input> {
   return Schedule.fromStep(Effect.flatMap(Effect.suspend(settings), Schedule.toStep))
 }

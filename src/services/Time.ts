@@ -13,16 +13,21 @@ export const within =
   <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E | Timeout, R> =>
     Effect.timeoutOrElse(effect, { duration, orElse: () => Effect.fail(new Timeout({ text })) })
 
+/** Makes a schedule of retries {@link punctual}, and lets it follow the monotonic clock. */
+export const monotonic = <Output, Input>(
+  schedule: Schedule.Schedule<Output, Input>
+): Schedule.Schedule<Output, Input> => onMonotonicClock(punctual(schedule, unknownDuration))
+
 /**
  * Makes a schedule follow the monotonic clock. `Schedule.fixed` and `Schedule.upTo` otherwise use the wall clock. The
- * schedule starts at its first step, so a retry that is never needed costs almost nothing.
+ * schedule starts at its first step, so a retry that is never needed costs little.
  */
-export const monotonic = <Output, Input>(
+export const onMonotonicClock = <Output, Input>(
   schedule: Schedule.Schedule<Output, Input>
 ): Schedule.Schedule<Output, Input> =>
   Schedule.fromStep(
     Effect.map(
-      Effect.cached(Schedule.toStep(punctual(schedule, unknownDuration))),
+      Effect.cached(Schedule.toStep(schedule)),
       (start) => (_wallMillis: number, input: Input) =>
         Effect.flatMap(start, (step) => Effect.flatMap(nowMillis, (now) => step(now, input)))
     )
@@ -86,24 +91,44 @@ export const retry = <A, E, R>(
   schedule: Schedule.Schedule<unknown, E>
 ): Effect.Effect<A, E, R> => Effect.retry(effect, monotonic(schedule))
 
-/** The steps of a schedule that begin before a timeout. The last step lasts exactly until the timeout. */
+/** Like `Effect.retry`, but begins the schedule only after an error. That is cheaper if the effect usually succeeds. */
+export const retryAfterError = <A, E, R>(
+  effect: Effect.Effect<A, E, R>,
+  schedule: Schedule.Schedule<unknown, E>
+): Effect.Effect<A, E, R> =>
+  Effect.catch(effect, (error) => {
+    // The first attempt of the retry has taken place already, so it only repeats that error for the schedule.
+    const attempt = Schedule.CurrentMetadata.use(({ attempt }) => (attempt === 0 ? Effect.fail(error) : effect))
+    return Effect.retry(attempt, schedule)
+  })
+
+/**
+ * The steps of a schedule that begin before a timeout, and at least one. The last step lasts exactly until the timeout.
+ * The output is the length of the step.
+ */
 export const endingAfter = (
   schedule: Schedule.Schedule<unknown>,
   timeout: Duration.Duration
-): Schedule.Schedule<unknown> =>
+): Schedule.Schedule<Duration.Duration> =>
   Schedule.fromStep(
     Effect.map(Schedule.toStep(schedule), (step) => {
       // Each run of the schedule has its own state, as in Effect's schedules.
       let end: number | undefined
       let isLast = false
-      return Effect.fnUntraced(function* (now: number, input: unknown) {
-        const left = (end ??= now + Duration.toMillis(timeout)) - now
-        if (isLast || left <= 0) {
-          return yield* Cause.done()
+      return (now: number, input: unknown) => {
+        if (isLast || (end !== undefined && end <= now)) {
+          return Cause.done(timeout)
         }
-        const [, delay] = yield* Effect.orElseSucceed(step(now, input), () => [undefined, timeout] as const)
-        isLast = Duration.toMillis(delay) >= left
-        return [undefined, isLast ? Duration.millis(left) : delay] as [unknown, Duration.Duration]
-      })
+        const left = (end ??= now + Duration.toMillis(timeout)) - now
+        const upToEnd = (delay: Duration.Duration): [Duration.Duration, Duration.Duration] => {
+          isLast = Duration.toMillis(delay) >= left
+          const length = isLast ? Duration.millis(left) : delay
+          return [length, length]
+        }
+        return Effect.match(step(now, input), {
+          onSuccess: ([, delay]) => upToEnd(delay),
+          onFailure: () => upToEnd(timeout)
+        })
+      }
     })
   )

@@ -91,7 +91,7 @@ export const followingSchedules = (name: string, store: Store): Store => {
       ? running
       : Effect.raceFirst(
           running,
-          Effect.schedule(Effect.void, Time.monotonic(Time.punctual(Policy.stepsOfCall(options.schedule)))).pipe(
+          Effect.schedule(Effect.void, Time.onMonotonicClock(Time.punctual(Policy.stepsOfCall(options.schedule)))).pipe(
             Effect.andThen(() => Effect.fail(new Timeout({ text: `no reply from ${name}` })))
           )
         )
