@@ -80,14 +80,14 @@ export const WaitTimeout = Context.Reference<Duration.Duration>("glomers/service
  * After fourteen delays, the receiver is probably down, so the delay doubles twice.
  */
 export const Resend = Context.Reference<Schedule.Schedule<unknown>>("glomers/services/Policy/Resend", {
+  // Every read of a store starts this schedule, and a composition of several schedules takes much longer to start.
   defaultValue: () =>
-    Schedule.spaced("300 millis").pipe(
-      // Every read of a store starts this schedule, and `Schedule.concat` takes much longer to start.
-      Schedule.modifyDelay(({ attempt, duration }) =>
-        Effect.succeed(attempt <= 14 ? duration : Duration.times(duration, attempt === 15 ? 2 : 4))
-      ),
-      Schedule.jittered
-    )
+    Schedule.fromStepWithMetadata(
+      Effect.succeed(({ attempt }: Schedule.InputMetadata<unknown>) => {
+        const delay = Duration.millis(attempt <= 14 ? 300 : attempt === 15 ? 600 : 1_200)
+        return Effect.succeed<[unknown, Duration.Duration]>([attempt, delay])
+      })
+    ).pipe(Schedule.jittered)
 })
 
 /** The delays before a failed call is retried, without end. */
