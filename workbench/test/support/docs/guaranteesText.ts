@@ -7,16 +7,18 @@ export type Row = ReadonlyArray<string>
 
 /**
  * A table of the strategies of these challenges, and a list of their exceptions. Strategies with equal guarantees share
- * a row, and those with the same exception share an item.
+ * a row, and those with the same exception share an item. The defaults come first.
  */
 export const guaranteesText = (challenges: ReadonlyArray<Challenge>): string => {
   const isMixed = new Set(challenges.map(({ workload }) => workload)).size > 1
-  const entries = challenges.flatMap(({ id, strategies }) =>
-    Object.entries(strategies).map(([name, strategy]) => ({
+  const listed = challenges.flatMap(({ id, strategies }) =>
+    Object.entries(strategies).map(([name, strategy], index) => ({
       strategy,
+      isDefault: index === 0,
       label: code(name) + (isMixed ? ` of ${id}` : "")
     }))
   )
+  const entries = listed.toSorted((one, other) => Number(other.isDefault) - Number(one.isDefault))
   const grouped = (textsOf: (strategy: Strategy) => Row) => {
     const pairs = entries.flatMap(({ label, strategy }) => textsOf(strategy).map((text) => ({ label, text })))
     return [...Map.groupBy(pairs, ({ text }) => text)].map(([text, same]) => [
