@@ -16,6 +16,7 @@ export interface Backlog<A, B> {
   readonly oldest: Effect.Effect<A>
   /** Up to `max` of the oldest requests. They keep waiting, but no longer count towards `queuedRequests`. */
   batch(max: number): Effect.Effect<ReadonlyArray<A>>
+  /** Answers all waiting requests that satisfy a predicate. */
   answer(isMeant: (request: A) => boolean, exit: Exit.Exit<B, RpcError>): Effect.Effect<void>
 }
 

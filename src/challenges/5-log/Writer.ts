@@ -24,7 +24,7 @@ import * as LogReplica from "./LogReplica.ts"
 import * as Segment from "./Segment.ts"
 
 export interface Writer {
-  /** Whether the store may have segments that the replica lacks, because the last write has not won. */
+  /** Whether the last write has met or left segments that the replica lacks. */
   readonly isBehind: boolean
   /** The number of races that the node has lost since it last won one. */
   readonly lostRaces: number
@@ -51,7 +51,13 @@ export type Action = Data.TaggedEnum<{
 export const Action = Data.taggedEnum<Action>()
 
 /** How a round has ended. */
-export type Outcome = Data.TaggedEnum<{ Replayed: {}; Won: {}; Lost: {}; Refused: { readonly error: RpcError } }>
+export type Outcome = Data.TaggedEnum<{
+  Replayed: {}
+  Won: {}
+  Lost: {}
+  /** The store has refused a segment, because it is too long. */
+  Refused: { readonly error: RpcError; readonly hadOtherSegments: boolean }
+}>
 export const Outcome = Data.taggedEnum<Outcome>()
 
 export const reachesEnd = ({ _tag }: Outcome): boolean => _tag === "Replayed" || _tag === "Won"
@@ -82,7 +88,7 @@ export const after = (writer: Writer, outcome: Outcome, batchSize: number): Writ
     Replayed: () => ({ ...writer, isBehind: false }),
     Won: () => ({ ...initial, maxBatch: 2 * writer.maxBatch }),
     Lost: () => ({ ...writer, isBehind: true, lostRaces: writer.lostRaces + 1 }),
-    Refused: () => ({ ...writer, isBehind: true, maxBatch: Math.ceil(batchSize / 2) })
+    Refused: ({ hadOtherSegments }) => ({ ...writer, isBehind: hadOtherSegments, maxBatch: Math.ceil(batchSize / 2) })
   })
 
 /** Whether a log contains the record of a send, or offsets that are at least as high as those of a commit. */
@@ -103,7 +109,7 @@ const split = (writes: ReadonlyArray<Request>, budget: MessageBudget.MessageBudg
 const shortSegment = 32 * 1024
 const shortSegments = 8
 
-/** A write takes several round trips beside other writers, so it must carry several times the load of one. */
+/** Beside other writers, a batch takes several round trips. So it must have room for many full segments. */
 const maxSegments = 32
 
 const toSegment = (name: string, part: ReadonlyArray<Request>, { topics }: Segment.State): Segment.Segment => {
@@ -116,8 +122,8 @@ const toSegment = (name: string, part: ReadonlyArray<Request>, { topics }: Segme
 }
 
 /**
- * Numbers the segments, after a leap over 0, 2, 6, 14, … numbers. The fillers are sent after the first segment: if they
- * arrived before it, they would lead the other writers to just that segment's number.
+ * Numbers the segments, after a leap over 0, 2, 6, 14, … numbers. The fillers are sent after the first segment. If
+ * they arrived before it, they would lead the other writers to that segment's number.
  */
 const place = (segments: ReadonlyArray<Segment.Segment>, end: number, lostRaces: number) => {
   const leap = Math.min(2 ** (lostRaces + 1) - 2, maxLeap)

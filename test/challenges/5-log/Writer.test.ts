@@ -62,7 +62,7 @@ describe("the next round of a writer", () => {
   })
 
   it("takes half as many requests after a refusal, and twice as many after a won race", () => {
-    const refused = Outcome.Refused({ error: new MalformedRequest({ text: "too long" }) })
+    const refused = Outcome.Refused({ error: new MalformedRequest({ text: "too long" }), hadOtherSegments: false })
     const histories = [[refused], [refused, refused], [refused, refused, refused], [refused, refused, Outcome.Won()]]
     assert.deepStrictEqual(
       histories.map((all) => afterAll(...all).maxBatch),
