@@ -6,7 +6,8 @@ export const owned: Guarantees.Guarantees = Guarantees.except(
   {
     faults: ["multiwayPartition"],
     waives: ["availability"],
-    consequence: "The nodes that fall back race for one log, so a request can time out."
+    consequence:
+      "A stand-in first reads the owner's whole log, and then races with other writers, so a request can time out."
   }
 )
 
