@@ -27,6 +27,5 @@ export * as Quota from "./services/shared/Quota.ts"
 // State on the node's disk
 export type { DurabilityLevel } from "./services/storage/Durability.ts"
 
-// Invariants and hashes
-export { invariant } from "./services/shared/invariant.ts"
+// Hashes
 export { fnv1a, murmurMix } from "./services/shared/hash.ts"
