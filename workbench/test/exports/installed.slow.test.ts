@@ -15,6 +15,7 @@ import * as Process from "../support/cli/Process.ts"
 import * as Markdown from "../support/docs/Markdown.ts"
 import * as NatsServer from "../../testbed/NatsServer.ts"
 import { run } from "../support/Sources.ts"
+import { isShortGate } from "../support/sweep.ts"
 import { hasLockStep } from "../support/world/guests/lockstep/probes.ts"
 import * as Packed from "../support/exports/Packed.ts"
 import { copyExamples, copySolutions, install, newProject, versioned } from "../support/exports/Projects.ts"
@@ -258,7 +259,7 @@ it("is loaded", () => {})`
       const { folder } = yield* Project
       assert.match(
         yield* run(folder, "node_modules/.bin/vitest", "run", "--no-isolate", "--exclude", "written/**"),
-        /Tests .*21 passed/
+        /Tests .*22 passed/
       )
     })
   )
@@ -314,14 +315,15 @@ it("is loaded", () => {})`
     })
   )
 
-  it.effect("compiles README's example unchanged, and finds it valid with ten seeds and --strict", () =>
+  it.effect("compiles README's example unchanged, and finds it valid with --strict", () =>
     Effect.gen(function* () {
       const project = yield* subproject("readme")
       const [example] = Markdown.code(yield* (yield* FileSystem.FileSystem).readFileString("README.md"))
       yield* writeProgram(`${project}/main.ts`, example!)
       yield* run(project, "../node_modules/.bin/tsc")
-      const test = ["test", "4", "--bin", "./main.ts", "--simulated", "--strict", "--seeds", "1..10"]
-      assert.include(yield* run(project, "../node_modules/.bin/glomers", ...test), "10 of 10 valid")
+      const count = isShortGate ? 1 : 10
+      const test = ["test", "4", "--bin", "./main.ts", "--simulated", "--strict", "--seeds", `1..${count}`]
+      assert.include(yield* run(project, "../node_modules/.bin/glomers", ...test), `${count} of ${count} valid`)
     })
   )
 

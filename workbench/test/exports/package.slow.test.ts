@@ -10,7 +10,7 @@ import manifest from "../../../package.json" with { type: "json" }
 import { officialChallenges } from "../../plan/Challenges.ts"
 import { ending, run, runWith } from "../support/Sources.ts"
 import * as Packed from "../support/exports/Packed.ts"
-import { copyExamples, install, newProject, versioned } from "../support/exports/Projects.ts"
+import { copyExamples, install, newProject } from "../support/exports/Projects.ts"
 
 /** The oldest versions that the package admits. The newest shared part of the platform needs a newer Effect. */
 const oldestPeers = Object.entries({
@@ -89,10 +89,16 @@ describe("the package", () => {
       () =>
         Effect.gen(function* () {
           const origin = `git+file://${yield* Packed.repository}`
-          const peers = versioned("effect", "@effect/platform-node", "@effect/vitest", "vitest")
-          const { folder, source } = yield* installedFrom(origin, peers)
-          assert.strictEqual(source, origin)
-          // So all that works from the tarball works from here.
+          const folder = yield* newProject
+          const on20 = programsOn((yield* Package).node20, folder)
+          yield* on20("npm", ...install, origin)
+          yield* on20("node", "--input-type", "module", "--eval", 'import "glomers"')
+          const [on24, fileSystem] = [programsOn(node24, folder), yield* FileSystem.FileSystem]
+          assert.match(yield* on24("npx", "--no", "glomers", "test", "3b", "--time-limit", "2"), /^3b .* valid /m)
+          yield* on20("npx", "--no", "glomers", "init", "3b", "written", "--lang", "ts")
+          const written = JSON.parse(yield* fileSystem.readFileString(`${folder}/written/package.json`))
+          assert.strictEqual(written.dependencies.glomers, origin)
+          // The files are those of the tarball, so all that works from the tarball works from here.
           const packed = yield* run(folder, "tar", "tzf", (yield* Package).tarball)
           const installed = yield* run(`${folder}/node_modules/glomers`, "find", ".", "-type", "f")
           assert.deepStrictEqual(pathsIn(installed), pathsIn(packed))
