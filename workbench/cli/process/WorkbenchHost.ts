@@ -40,7 +40,14 @@ export const require: Effect.Effect<void, CannotRun, Stdio.Stdio> = Effect.gen(f
   const current = numberOf(process.versions.node)
   if (current >= wanted) {
     const isComplete = "Suspending" in WebAssembly || process.execArgv.includes(suspending)
-    return isComplete ? undefined : yield* continueOn(process.execPath, suspending)
+    if (isComplete) {
+      return
+    }
+    // Replacing this process leaves no child behind if the command is killed. Windows cannot do that.
+    if (process.platform !== "win32") {
+      process.execve?.(process.execPath, [process.execPath, ...argumentsWith(suspending)], process.env)
+    }
+    return yield* continueOn(process.execPath, suspending)
   }
   const newer = [dirname(realpathSync(process.argv[1]!)), process.cwd()]
     .map(installedIn)
@@ -56,6 +63,13 @@ export const require: Effect.Effect<void, CannotRun, Stdio.Stdio> = Effect.gen(f
     )
   }
 })
+
+/** Node's arguments for the same command, with further flags. */
+const argumentsWith = (...flags: ReadonlyArray<string>): Array<string> => [
+  ...flags,
+  ...process.execArgv,
+  ...process.argv.slice(1)
+]
 
 /** The arguments that start this program on the first Node in the PATH. */
 const program = (): ReadonlyArray<string> => {
@@ -84,7 +98,7 @@ const installedIn = (folder: string): string | undefined => {
  */
 const continueOn = (node: string, ...flags: ReadonlyArray<string>): Effect.Effect<never, CannotRun> =>
   Effect.callback((resume) => {
-    const child = spawn(node, [...flags, ...process.execArgv, ...process.argv.slice(1)], { stdio: "inherit" })
+    const child = spawn(node, argumentsWith(...flags), { stdio: "inherit" })
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const) {
       process.removeAllListeners(signal)
       process.on(signal, () => isFromTerminal(signal) || child.kill(signal))
