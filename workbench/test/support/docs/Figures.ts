@@ -60,7 +60,7 @@ export const inResults = (readme: string, output: string): string => {
     const printed = rowOf([output], challengeOf(row))
     const { "Maximum ms": maximum, "Median ms": median, "Messages per operation": cost } = cellsOf(printed)
     const figures = [
-      cost === "0" ? 0 : Number(cost).toFixed(2),
+      printed["msgs/op"] === "0" ? 0 : cost,
       ...(printed["max ms"]!.includes("<") ? [median, maximum] : [])
     ]
     return { Default: `\`${printed["strategy"]}\``, Simulated: figures.join(" / ") }
@@ -85,9 +85,10 @@ const headings = {
 /** The figures of a printed row under the manuals' headings, without the limits that are printed beside them. */
 const cellsOf = (printed: Markdown.Row): Markdown.Row =>
   Object.fromEntries(
-    Object.entries(headings).flatMap(([column, heading]) =>
-      printed[column] === undefined ? [] : [[heading, words(printed[column])[0]!]]
-    )
+    Object.entries(headings).flatMap(([column, heading]) => {
+      const [figure] = words(printed[column] ?? "")
+      return figure === "" ? [] : [[heading, column === "msgs/op" ? Number(figure).toFixed(2) : figure!]]
+    })
   )
 
 /** The printed row of a strategy or a challenge. */
