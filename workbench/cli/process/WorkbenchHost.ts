@@ -9,6 +9,7 @@ import { createRequire } from "node:module"
 import { basename, dirname, extname, join } from "node:path"
 import { quoted } from "../../plan/Text.ts"
 import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
+import * as Suspending from "./Suspending.ts"
 
 /** The first major version of Node with everything that the workbench uses. Nodes also run on 20. */
 const wanted = 24
@@ -21,9 +22,6 @@ const numberOf = (version: string): number => {
   const [major, minor] = version.split(".").map(Number)
   return major! + minor! / 100
 }
-
-/** Node before 24.20 suspends WebAssembly only with this flag. */
-const suspending = "--experimental-wasm-jspi"
 
 /** Whether the command line is the program of this process. Only then may it start that program again. */
 export const IsMain = Context.Reference("glomers/WorkbenchHost/IsMain", { defaultValue: () => false })
@@ -39,15 +37,7 @@ export const require: Effect.Effect<void, CannotRun, Stdio.Stdio> = Effect.gen(f
   }
   const current = numberOf(process.versions.node)
   if (current >= wanted) {
-    const isComplete = "Suspending" in WebAssembly || process.execArgv.includes(suspending)
-    if (isComplete) {
-      return
-    }
-    // Replacing this process leaves no child behind if the command is killed. Windows cannot do that.
-    if (process.platform !== "win32") {
-      process.execve?.(process.execPath, [process.execPath, ...argumentsWith(suspending)], process.env)
-    }
-    return yield* continueOn(process.execPath, suspending)
+    return Suspending.lacksFlag() ? yield* continueOn(process.execPath, Suspending.flag) : undefined
   }
   const newer = [dirname(realpathSync(process.argv[1]!)), process.cwd()]
     .map(installedIn)
@@ -63,13 +53,6 @@ export const require: Effect.Effect<void, CannotRun, Stdio.Stdio> = Effect.gen(f
     )
   }
 })
-
-/** Node's arguments for the same command, with further flags. */
-const argumentsWith = (...flags: ReadonlyArray<string>): Array<string> => [
-  ...flags,
-  ...process.execArgv,
-  ...process.argv.slice(1)
-]
 
 /** The arguments that start this program on the first Node in the PATH. */
 const program = (): ReadonlyArray<string> => {
@@ -98,7 +81,7 @@ const installedIn = (folder: string): string | undefined => {
  */
 const continueOn = (node: string, ...flags: ReadonlyArray<string>): Effect.Effect<never, CannotRun> =>
   Effect.callback((resume) => {
-    const child = spawn(node, argumentsWith(...flags), { stdio: "inherit" })
+    const child = spawn(node, [...flags, ...process.execArgv, ...process.argv.slice(1)], { stdio: "inherit" })
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const) {
       process.removeAllListeners(signal)
       process.on(signal, () => isFromTerminal(signal) || child.kill(signal))
