@@ -347,7 +347,7 @@ describe("TestProgram", () => {
     Effect.gen(function* () {
       const error = yield* Effect.flip(run(echoNode, broadcast))
       assert.strictEqual(error._tag, "NodeFailed")
-      assert.match(error.message, /^n0 .*its setup: no handler for topology$/)
+      assert.match(error.message, /^n0 answered its setup with an error: no handler for topology$/)
     })
   )
 
