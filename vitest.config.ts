@@ -56,7 +56,7 @@ const fibers = {
   include: [inFolders("test/services")],
   exclude: [inFolders("test/services/storage"), withSuffix("fifo"), withSuffix("slow")],
   setupFiles: ["workbench/exports/fibers.ts"],
-  repeats: Number(process.env["SEEDS"] ?? 3),
+  repeats: Number(process.env["SEEDS"] ?? (process.env["GATE"] === "short" ? 1 : 3)),
   experimental
 }
 
