@@ -54,7 +54,9 @@ const failures: Array<string> = []
 
 /** Runs a turn of the lane that is furthest behind its share. */
 const takeTurn = async (): Promise<void> => {
-  const tally = tallies.toSorted((one, other) => one.millis / one.lane.share - other.millis / other.lane.share)[0]!
+  const tally = tallies.toSorted(
+    (one, other) => one.millis / one.lane.share - other.millis / other.lane.share || one.turns - other.turns
+  )[0]!
   const { lane } = tally
   // Each search begins elsewhere in the rotation, so that short searches reach all files between them.
   const args = lane.turns[(firstSeed + tally.turns++) % lane.turns.length]!
