@@ -11,12 +11,13 @@ export const succeedWithinSeconds = 8
 /** The load goes on until all requests of this many seconds have succeeded. */
 const provingSeconds = 2
 
+/** A load that goes on for this long after the trouble always shows whether the cluster has recovered in time. */
+export const decidedWithinSeconds: number = succeedWithinSeconds + provingSeconds
+
 type Run = Pick<Outcome, "subject" | "conditions" | "requests" | "crashes">
 
 export const problems = (run: Run): ReadonlyArray<Problem> => {
-  const isGuaranteed = (request: Request) => dueFrom(run, request) < Infinity
-  const end = Math.max(run.conditions.load.seconds, run.requests.at(-1)?.seconds ?? 0)
-  const lastSecond = run.requests.filter((request) => request.seconds >= end - 1 && isGuaranteed(request))
+  const lastSecond = lastSecondOf(run)
   const isOverdue = (request: Request) => request.seconds > dueFrom(run, request) || lastSecond.includes(request)
   const failed = run.requests.find((request) => hasFailed(request) && isOverdue(request))
   if (failed === undefined) {
@@ -37,15 +38,19 @@ export const isDecided = (run: Run, now: number): boolean => {
   if (since < provingSeconds) {
     return since >= 0 && bursts.length === 0 && trouble.kinds.length === 0
   }
-  // A request that has waited for ten hops may still fail, and then the load must not have ended.
+  // A request that has waited for ten hops is likely to fail, so the load goes on.
   const usualSeconds = Math.max(0.25, latencyMillis / 100)
   const isDoubtful = ({ outcome, seconds }: Request) =>
     outcome === "pending" ? seconds < now - usualSeconds : outcome !== "answered" && seconds > now - provingSeconds
   return (
-    since >= succeedWithinSeconds + provingSeconds ||
+    since >= decidedWithinSeconds ||
     !run.requests.some((request) => isDoubtful(request) && dueFrom(run, request) < Infinity)
   )
 }
+
+/** Whether one of the last requests has failed before recovery was due, so that the run leaves recovery open. */
+export const hasEndedEarly = (run: Run): boolean =>
+  lastSecondOf(run).some((request) => hasFailed(request) && request.seconds <= dueFrom(run, request))
 
 /** Whether a node reaches the needs of a request once all links have healed, though another node may stay down. */
 export const answersInTheEnd = (run: Run, node: NodeId, type: string, kind: Request["kind"] = "read"): boolean => {
@@ -54,6 +59,12 @@ export const answersInTheEnd = (run: Run, node: NodeId, type: string, kind: Requ
   const healed = { ...run, conditions: { ...run.conditions, trouble: { ...trouble, lasting } } }
   const times = { seconds: Infinity, ended: Infinity }
   return dueFrom(healed, { node, type, kind, log: undefined, outcome: "pending", ...times }) < Infinity
+}
+
+/** The requests of the load's last second whose nodes reach their needs. */
+const lastSecondOf = (run: Run): ReadonlyArray<Request> => {
+  const end = Math.max(run.conditions.load.seconds, run.requests.at(-1)?.seconds ?? 0)
+  return run.requests.filter((request) => request.seconds >= end - 1 && dueFrom(run, request) < Infinity)
 }
 
 /** The time from which such a request has to succeed. */

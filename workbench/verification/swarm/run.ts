@@ -43,11 +43,29 @@ export const run = (
 ): Effect.Effect<Outcome> =>
   runUnder(subject, seed, Conditions.draw(subject, profile, chanceOf(subject, seed)("conditions")), plant)
 
-/** Runs a strategy under given conditions. The seed still draws the requests, and the fates of messages. */
+/**
+ * Runs a strategy under given conditions. The seed still draws the requests, and the fates of messages.
+ *
+ * The load ends once the cluster looks well, but a request that is in flight may then still fail. In that case the same
+ * run is repeated with a longer load. Resuming the load instead would give the cluster a pause in which to recover.
+ */
 export const runUnder = Effect.fnUntraced(function* (
   subject: Subject,
   seed: string,
   conditions: Conditions.Conditions,
+  plant?: Plant
+): Effect.fn.Return<Outcome> {
+  const outcome = yield* runOnce(subject, seed, conditions, 0, plant)
+  return Availability.hasEndedEarly(outcome)
+    ? yield* runOnce(subject, seed, conditions, conditions.load.seconds + Availability.decidedWithinSeconds, plant)
+    : outcome
+})
+
+const runOnce = Effect.fnUntraced(function* (
+  subject: Subject,
+  seed: string,
+  conditions: Conditions.Conditions,
+  minLoadSeconds: number,
   plant?: Plant
 ) {
   const random = chanceOf(subject, seed)
@@ -73,7 +91,7 @@ export const runUnder = Effect.fnUntraced(function* (
   const isStale = conditions.trouble.kinds.includes("staleRead")
   const needsNewest = !isStale && subject.strategy.exceptions?.some(({ faults }) => faults.includes("staleRead"))
   Services.attach(world.network, needsNewest ? () => newest : random, { kv: isStale ? "stale" : "maelstrom" })
-  return yield* phases(subject, conditions, world, machines, meter).pipe(
+  return yield* phases(subject, conditions, world, machines, meter, minLoadSeconds).pipe(
     Effect.scoped,
     // Only nodes are preempted at random.
     Effect.provideService(References.PreventSchedulerYield, true),
@@ -95,7 +113,8 @@ const phases = Effect.fnUntraced(function* (
   conditions: Conditions.Conditions,
   world: World.World,
   { initialise, isUp, problems, start }: Machines.Machines,
-  meter: Meter
+  meter: Meter,
+  minLoadSeconds: number
 ) {
   const { network, random, time } = world
   const { load, nodes, trouble } = conditions
@@ -167,7 +186,11 @@ const phases = Effect.fnUntraced(function* (
     yield* until(load.fillSeconds)
   }
   yield* clients.runLoad(
-    () => hasArrived() && !isTrickling(conditions, meter, seconds()) && Availability.isDecided(soFar, seconds())
+    () =>
+      seconds() >= minLoadSeconds &&
+      hasArrived() &&
+      !isTrickling(conditions, meter, seconds()) &&
+      Availability.isDecided(soFar, seconds())
   )
   const requests = witness.requests.map((request) => ({ ...request }))
   yield* Fiber.join(arrival)
