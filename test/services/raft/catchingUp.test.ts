@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Effect, Layer } from "effect"
+import { Array, Effect, Fiber, Layer } from "effect"
 import * as log from "../../../src/challenges/5-log/alternatives/raft.ts"
 import * as linKv from "../../../src/challenges/lin-kv/raft.ts"
 import { Node } from "../../../src/services/Node.ts"
@@ -26,6 +26,33 @@ describe("a follower that needs a snapshot", () => {
       yield* withTime(Effect.sleep("4 seconds"))
       const reply = yield* withTime(cluster.node("n2").ask({ type: "read", key: 0 }), "1 second")
       assert.strictEqual(reply.type, "read_ok")
+    })
+  )
+
+  it.effect("answers with a timeout if the snapshot includes its client's command, which has taken effect", () =>
+    Effect.gen(function* () {
+      let isBehind = false
+      const network = Effect.map(Node, (node) =>
+        Node.of({
+          ...node,
+          send: (oneWay, to, payload) => (isBehind && to === "n2" ? Effect.void : node.send(oneWay, to, payload))
+        })
+      )
+      const layer = Layer.provide(linKv.layer({ hasLeases: false }), Layer.effect(Node, network))
+      const cluster = yield* TestCluster.start(layer, {
+        nodes: 3,
+        settings: Layer.succeed(NodeLimits, makeLimits({ raftItems: 1, journalCharacters: 500 }))
+      })
+      yield* cluster.ask("n2", { type: "write", key: 0, value: 1 })
+      isBehind = true
+      const reply = yield* Effect.forkScoped(cluster.node("n2").ask({ type: "cas", key: 0, from: 1, to: 2 }))
+      yield* Effect.forEach(Array.range(1, 60), (value) => cluster.ask("n0", { type: "write", key: 1, value }))
+      isBehind = false
+      assert.deepInclude(yield* withTime(Fiber.join(reply)), {
+        code: 0,
+        text: "the command was applied, but its result is unknown"
+      })
+      assert.deepInclude(yield* cluster.ask("n2", { type: "read", key: 0 }), { value: 2 })
     })
   )
 })
