@@ -32,7 +32,7 @@ export const make = ({ challenge }: Subject, layer: NodeProgram.NodeLayer, setti
     const process = { isReady: false }
     processes.set(id, process)
     const report = (text: string) => processes.get(id) === process && problems.push(`${id} logged ${text}`)
-    const settings = Context.make(NodeLimits, meter.limits).pipe(
+    const settings = Context.make(NodeLimits, meter.limitsOfProcess()).pipe(
       Context.add(Durability, durability),
       Context.add(References.MinimumLogLevel, "Error"),
       Context.add(Logger.CurrentLoggers, new Set([Logger.map(Logger.formatSimple, report)]))

@@ -5,8 +5,7 @@ import type { JournalEntry } from "../../record/Journal.ts"
 
 export class Meter {
   readonly reached = new Map<string, number>()
-  /** The limits for the nodes. */
-  readonly limits: NodeLimits
+  readonly #limits: NodeLimits
 
   /** The characters that clients have sent and received, and those that servers have sent to each other. */
   useful = 0
@@ -15,16 +14,28 @@ export class Meter {
   messages = 0
   /** The most characters that have waited for the stdout of a node. */
   waiting = 0
-  /** The length of the longest line of each kind. A `write` is a line of a journal. */
-  readonly longest = { request: 0, reply: 0, message: 0, write: 0 }
+  /**
+   * The length of the longest line of each kind. A `write` is a line of a journal. `queued` is the most by which one
+   * line has lengthened the queue for stdout, so it also counts a line that a crash has kept from being sent.
+   */
+  readonly longest = { request: 0, reply: 0, message: 0, write: 0, queued: 0 }
 
   constructor(sizes: Sizes) {
-    const limits = makeLimits(sizes, (limit) => this.reached.set(limit, (this.reached.get(limit) ?? 0) + 1))
-    this.limits = {
-      ...limits,
+    this.#limits = makeLimits(sizes, (limit) => this.reached.set(limit, (this.reached.get(limit) ?? 0) + 1))
+  }
+
+  /** The limits for one process of a node. The process reports the length of its queue for stdout after each line. */
+  limitsOfProcess(): NodeLimits {
+    let previous = 0
+    return {
+      ...this.#limits,
       markIfReached: (limit, amount) => {
-        this.waiting = limit === "outputCharacters" ? Math.max(this.waiting, amount) : this.waiting
-        return limits.markIfReached(limit, amount)
+        if (limit === "outputCharacters") {
+          this.waiting = Math.max(this.waiting, amount)
+          this.longest.queued = Math.max(this.longest.queued, amount - previous)
+          previous = amount
+        }
+        return this.#limits.markIfReached(limit, amount)
       }
     }
   }

@@ -9,14 +9,13 @@ const multiples = ({ conditions: { limits, nodes, trouble }, meter, seconds }: O
   const traffic = Math.max(0, sent - idle) / (useful * nodes.length)
   const full = limits.messageCharacters + longest.request
   const hasFaults = trouble.kinds.length > 0
-  // A crash can take a line that has never left, such as a compare-and-set with two copies of the longest request.
-  const unsent = trouble.kinds.includes("restart") || trouble.kinds.includes("crashStop") ? 2 * longest.request : 0
   return {
     /** The characters between servers, to those of the clients for each node. */
     sent: hasFaults ? 0 : traffic,
     sentUnderFaults: hasFaults ? traffic : 0,
     /** The characters that wait for stdout beyond its limit, to the longest line. */
-    waiting: Math.max(0, waiting - limits.overfullCharacters) / Math.max(longest.reply, longest.message, unsent),
+    waiting:
+      Math.max(0, waiting - limits.overfullCharacters) / Math.max(longest.reply, longest.message, longest.queued),
     /** The longest message, to a full message and the longest request. A reply to a client may be passed on whole. */
     message: longest.message / Math.max(full, longest.reply),
     /** Likewise the longest line of a journal. */
