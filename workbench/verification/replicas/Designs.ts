@@ -23,6 +23,8 @@ export interface Design<State = any, Item = any> {
   /** The item that writes a value. Undefined if the node would make its client wait. */
   itemOf(value: number, node: Running<State, Item>, nodeIds: ReadonlyArray<NodeId>): Item | undefined
   shown(node: Running<State, Item>, nodeIds: ReadonlyArray<NodeId>): Values
+  /** The value in an element of a snapshot, if that value has a position which no other value may have. */
+  recordOf?(element: unknown): { readonly position: number; readonly value: number } | undefined
 }
 
 type Values = ReadonlyArray<number>
@@ -75,7 +77,8 @@ const total: Design<LamportFold.State> = {
     const horizon = LamportOrder.horizon(order, nodeIds, node.level === "synced" ? undefined : node.origin())
     const polled = Topics.poll(defaultLimits, topics, { k: 0 }, horizon)
     return (polled["k"] ?? []).map(([, value]) => value as number)
-  }
+  },
+  recordOf: (element) => (Array.isArray(element) ? { position: element[1], value: element[2] } : undefined)
 }
 
 export const designs: ReadonlyArray<Design> = [unordered, causal, total]
