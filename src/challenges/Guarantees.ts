@@ -177,7 +177,7 @@ export const reusesPositions: Exception = {
   onlyAt: ["memory", "replicated"],
   waives: ["uniqueness", "consistency"],
   consequence:
-    "A node may use a position that was used or read before. A reader can then skip a record, and replicas can differ for good."
+    "A node may use a position that was used or read before. A reader can then skip a record that the replicas keep."
 }
 
 /** Replication in the order of Lamport clocks. A node must catch up before it answers the requests `before`. */

@@ -18,6 +18,8 @@
  * - With `memory`, the records and commits that a node had not sent when it crashed: those of the last 50 ms, or of the
  *   whole time in which it was cut off. If all reachable nodes have crashed too, or have not run before, logs start
  *   again at 0.
+ * - Unique offsets without a disk, after such a start or with a wrong wall clock. All nodes keep both records that have
+ *   one offset (see `OffsetTree`), but a consumer that has passed that offset skips the second record.
  */
 import { Effect, Layer, Option, Result } from "effect"
 import { Node, type RpcServer, type Storage, type StorageError, type Timers } from "../../index.ts"

@@ -92,3 +92,24 @@ describe("a node of `leaderless`", () => {
     })
   )
 })
+
+describe("two records of `leaderless` that get one offset after overlapping restarts", () => {
+  it.effect.each([
+    ["a", "b"],
+    ["b", "a"]
+  ])("both reach all nodes, in one order, if %s is sent before %s", ([before, after]) =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(leaderless.layer, { nodes: 3 })
+      yield* pass("1 second")
+      const { offset } = yield* send(cluster, "n0", before)
+      yield* Effect.all([pass("1 second"), cluster.isolate("n2"), cluster.crash("n0"), cluster.crash("n1")])
+      yield* Effect.all([cluster.restart("n0"), cluster.restart("n1"), pass("2 seconds")])
+      assert.deepInclude(yield* send(cluster, "n0", after), { offset })
+
+      yield* Effect.andThen(cluster.heal, pass("10 seconds"))
+      for (const id of cluster.nodeIds) {
+        assert.deepStrictEqual(yield* poll(cluster, id), ["a", "b"])
+      }
+    })
+  )
+})

@@ -197,6 +197,21 @@ describe("totally available lists", () => {
       })
   )
 
+  it.effect("keep the appends of two transactions that get one position after overlapping restarts", () =>
+    Effect.gen(function* () {
+      const { cluster, converge, read, run } = yield* start("leaderless", { durability: "memory" })
+      yield* run("n0", ["append", "x", 2])
+      yield* Effect.all([converge(), cluster.isolate("n2"), cluster.crash("n0"), cluster.crash("n1")])
+      yield* Effect.all([cluster.restart("n0"), cluster.restart("n1"), pass("2 seconds")])
+      yield* run("n0", ["append", "x", 1])
+
+      yield* Effect.andThen(cluster.heal, pass("10 seconds"))
+      for (const id of cluster.nodeIds) {
+        assert.deepStrictEqual(yield* read(id, "x"), [[1, 2]])
+      }
+    })
+  )
+
   it.effect("keep all appends of a transaction whose node has a clock that is a century ahead", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start((id) => Layer.provide(layer, id === "n0" ? centuryAhead : Layer.empty), {

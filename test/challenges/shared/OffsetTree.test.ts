@@ -9,7 +9,7 @@ const treeOf = (offsets: ReadonlyArray<number>) =>
   )
 
 const depthOf = (tree: OffsetTree.OffsetTree<number>): number =>
-  tree._tag === "Leaf" ? 1 : 1 + depthOf(tree.entries[0]![1])
+  tree._tag === "Leaf" ? 1 : 1 + depthOf(tree.entries[0]![2])
 
 describe("OffsetTree", () => {
   it.effect.each([0, 1, 32, 33, 3_000])("behaves like a sorted list after %i insertions in random order", (count) =>
@@ -17,8 +17,9 @@ describe("OffsetTree", () => {
       const offset = Random.nextIntBetween(0, 2 * count)
       const offsets = yield* Effect.replicateEffect(offset, count)
       const tree = treeOf(offsets)
-      // Of two records with the same offset, the first one counts.
-      const sorted = [...new Set(offsets)].toSorted((a, b) => a - b).map((at) => [at, offsets.indexOf(at)] as const)
+      const sorted = offsets
+        .map((at, index) => [at, index] as const)
+        .toSorted(([a, one], [b, other]) => a - b || (String(one) < String(other) ? -1 : 1))
       assert.deepStrictEqual(OffsetTree.slice(tree, 0, Infinity, Infinity), sorted)
       assert.strictEqual(OffsetTree.nextOffset(tree), Math.max(-1, ...offsets) + 1)
       for (const [from, below, max] of yield* Effect.replicateEffect(
@@ -30,6 +31,20 @@ describe("OffsetTree", () => {
       }
     })
   )
+
+  it.effect.each([2, 33, 600])("keeps %i records at each offset once, in whatever order they arrive", (count) =>
+    Effect.gen(function* () {
+      const entries = Array.cartesian([3, 4, 9], Array.range(1_000, 999 + count))
+      const tree = (yield* Random.shuffle([...entries, ...entries])).reduce(OffsetTree.insert, OffsetTree.empty)
+      assert.deepStrictEqual(OffsetTree.slice(tree, 0, Infinity, Infinity), entries)
+      assert.deepStrictEqual(OffsetTree.slice(tree, 4, 5, Infinity), entries.slice(count, 2 * count))
+    })
+  )
+
+  it("takes records for equal if they differ only in the order of their fields", () => {
+    const tree = OffsetTree.insert(OffsetTree.empty, [0, { a: 1, b: [2] }])
+    assert.strictEqual(OffsetTree.insert(tree, [0, { b: [2], a: 1 }]), tree)
+  })
 
   it("leaves the tree unchanged into which a record is inserted", () => {
     const tree = treeOf(Array.range(1, 100))

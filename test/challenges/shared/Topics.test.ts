@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import * as Topics from "../../../src/challenges/shared/Topics.ts"
+import { parseJson } from "../../../src/protocol/Json.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const after = (changes: ReadonlyArray<Topics.Change>) => changes.reduce(Topics.apply, Topics.empty)
@@ -42,16 +43,47 @@ describe("Topics", () => {
       ["a", 7, "c"],
       ["a", 2, "a"],
       ["a", 5, "b"],
-      ["a", 5, "again"]
+      ["a", 5, "b"],
+      ["a", 5, "another"]
     ]
     const topics = Topics.append(elements.reduce(Topics.merge, Topics.empty), "a", "d")
     assert.deepStrictEqual(Topics.read(topics, "a"), [
       [2, "a"],
+      [5, "another"],
       [5, "b"],
       [7, "c"],
       [8, "d"]
     ])
   })
+
+  it.each([
+    [511, 1],
+    [512, 1],
+    [0, 3_000_000],
+    [1, 1_000_000]
+  ])("ends no poll between the records of one offset, after %i others of %i characters", (others, length) => {
+    const entries = [
+      ...Array.from({ length: others }, (_, offset) => [offset, "m".repeat(length)]),
+      ...["x", "y", "z"].map((letter) => [others, letter.repeat(length)]),
+      [others + 1, "last"]
+    ]
+    const topics = entries.reduce((all, [offset, record]) => Topics.put(all, "a", offset, record), Topics.empty)
+    const consumed = []
+    while (consumed.at(-1)?.[1] !== "last") {
+      consumed.push(...Topics.poll(defaultLimits, topics, { a: (consumed.at(-1)?.[0] ?? -1) + 1 }).a)
+    }
+    assert.lengthOf(consumed, entries.length)
+    assert.deepStrictEqual(consumed, entries)
+  })
+
+  it.each(["-0", "1.0", "1e16", "1.2345678901234567e20", '"\\ud800"', '{"b":[],"__proto__":1,"10":2,"9":3}'])(
+    "keeps the record %s once, although a peer's snapshot brings it back as text",
+    (text) => {
+      const topics = after([["a", parseJson(text)]])
+      const merged = parseJson(JSON.stringify(Topics.snapshot(topics))).reduce(Topics.merge, topics)
+      assert.lengthOf(Topics.read(merged, "a"), 1)
+    }
+  )
 
   it("hides the records from a given offset on", () => {
     const topics = after([

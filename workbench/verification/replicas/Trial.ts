@@ -88,6 +88,7 @@ export const make = (
   }
   const shownAt = (node: Node) => design.shown(node, nodeIds)
   const elementsOf = (node: Node) => fold.snapshot(node.state())
+  const stateOf = (node: Node) => elementsOf(node).map((element) => JSON.stringify(element))
 
   const onChange = (node: Node): void => {
     const [before, shown] = [lastShown.get(node), shownAt(node)]
@@ -138,20 +139,14 @@ export const make = (
     }
   }
 
-  /**
-   * Fails `uniqueness` if replicas hold different values at one position, and returns those values. A replica keeps
-   * only one of them, so the other checks leave them out, and an exception need not waive those checks for all values.
-   */
-  const checkPositions = (): ReadonlyArray<number> => {
+  const checkPositions = (): void => {
     const records = [...cluster.running.values()].flatMap(elementsOf).flatMap((one) => design.recordOf?.(one) ?? [])
-    return Object.entries(Array.groupBy(records, ({ position }) => `${position}`)).flatMap(([position, held]) => {
+    for (const [position, held] of Map.groupBy(records, (record) => record.position)) {
       const values = [...new Set(held.map(({ value }) => value))].toSorted((a, b) => a - b)
-      if (values.length === 1) {
-        return []
+      if (values.length > 1) {
+        fail("uniqueness", `[${values}] have the same position ${position}`)
       }
-      fail("uniqueness", `replicas differ in which of [${values}] has the position ${position}`)
-      return values
-    })
+    }
   }
 
   const joinedPairs = (): ReadonlyArray<readonly [Node, Node]> => {
@@ -192,21 +187,17 @@ export const make = (
     },
     expectArrival: () => {
       cluster.pass(1000 * design.subject.strategy.readAge.seconds)
-      const colliding = checkPositions()
+      checkPositions()
       for (const [writer, reader] of joinedPairs()) {
-        const excused = new Set([...shownAt(reader), ...colliding])
-        const missing = writes.findIndex(({ by }, value) => by === writer && !excused.has(value))
+        const shown = shownAt(reader)
+        const missing = writes.findIndex(({ by }, value) => by === writer && !shown.includes(value))
         if (missing >= 0) {
           fail("freshness", `${reader.id} lacks ${missing} of ${writer.id}`)
         }
       }
     },
     expectAgreement: () => {
-      const colliding = new Set<number | undefined>(checkPositions())
-      const stateOf = (node: Node): ReadonlyArray<string> =>
-        elementsOf(node)
-          .filter((element) => !colliding.has(design.recordOf?.(element)?.value))
-          .map((element) => JSON.stringify(element))
+      checkPositions()
       for (const [one, other] of joinedPairs()) {
         const missing = Array.difference(stateOf(one), stateOf(other))
         if (missing.length > 0) {

@@ -53,18 +53,18 @@ describe("a node of 5c that restarts twice without a disk, and reaches another p
     return trial
   }
 
-  it.each(seeds(8))("gives two records one offset if its clock always starts at one time, with seed %s", (seed) => {
+  it.each(seeds(8))("keeps two records at one offset if its clock is set back, with seed %s", (seed) => {
     const trial = writesTwice(seed, (now) => 60_000 - now)
     const problems = trial.problems(["restart", "partition"])
     assert.deepStrictEqual(
       problems.map(({ check }) => check),
       ["uniqueness"]
     )
-    assert.match(problems[0].text, /replicas differ in which of \[0,1\] has the position \d+$/)
+    assert.match(problems[0].text, /\[0,1\] have the same position \d+$/)
     assert.deepStrictEqual(trial.problems(["restart", "partition", "clockSkew"]), [])
   })
 
-  it.each(seeds(8))("keeps both records if its clock is right, with seed %s", (seed) => {
+  it.each(seeds(8))("uses no offset twice if its clock is right, with seed %s", (seed) => {
     assert.deepStrictEqual(writesTwice(seed, () => 0).problems(["restart", "partition"]), [])
   })
 })
