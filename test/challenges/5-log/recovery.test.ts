@@ -279,4 +279,20 @@ describe("the owner of a replicated log", () => {
       assert.isEmpty(failures(yield* atRate(150, "10 millis", () => cluster.node(owner).ask(request))))
     })
   )
+
+  it.effect.each([
+    ["memory", 20],
+    ["synced", 0]
+  ])("takes 40 of 60 sends without its peer, or all of them with a disk: %s", ([durability, refused]) =>
+    Effect.gen(function* () {
+      const settings = withLimits({ unconfirmedRecords: 40, unconfirmedItems: 10 })
+      const cluster = yield* TestCluster.start(replicated.layer, { durability, settings })
+      yield* Effect.all([pass("1 second"), cluster.cut("n0", "n1")])
+      const request = { type: "send", key: keyOf("n0", cluster.nodeIds), msg: 0 }
+      assert.lengthOf(failures(yield* atRate(60, "10 millis", () => cluster.node("n0").ask(request))), refused)
+
+      yield* Effect.andThen(cluster.heal, pass("8 seconds"))
+      assert.deepInclude(yield* cluster.ask("n0", request), { offset: 60 - refused })
+    })
+  )
 })

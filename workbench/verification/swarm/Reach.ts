@@ -74,7 +74,7 @@ const isMet = (network: Network, need: Needs[number], { inCharge, node, partner 
     case "the store":
       return [node, inCharge].every(network.reachesStores)
     case "a peer":
-      return own.size > 1
+      return own.size > 1 || nodes.length === 1
     case "a third of the nodes":
       return 3 * own.size >= nodes.length
     case "a majority":

@@ -12,8 +12,9 @@
  * without a disk it may have assigned the next offsets to records that it never sent. Consumers see a gap, which Kafka
  * allows. Its new records depend on its earlier records (`CausalOrder`), so other nodes show them in that order.
  *
- * Not guaranteed: sends to a log whose owner is unreachable. With `memory`, a record is lost if its owner crashes
- * before its next batch, which is at most 50 ms later.
+ * Not guaranteed: sends to a log whose owner is unreachable. An owner without a disk also refuses sends once
+ * `unconfirmedRecords` of its records have reached no peer. With `memory`, a crash loses such records: those of the
+ * last 50 ms, or of the whole time in which the owner was cut off.
  */
 import { Duration, Effect, Layer, Option, Result, Schedule, Schema } from "effect"
 import {
