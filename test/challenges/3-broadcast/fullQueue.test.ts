@@ -1,0 +1,36 @@
+/** Shows a declared limit: the requests of clients and of peers wait in one queue, so clients can delay a recovery. */
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Clock, Effect } from "effect"
+import { challenge3c } from "../../../src/challenges/3-broadcast/challenge.ts"
+import { withLimits } from "../../support/services/load.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+
+const broadcast = (message) => ({ type: "broadcast", message })
+
+/** Restarts both peers of n1 while 8 writes wait there. Returns the seconds until n0 acknowledges a write. */
+const secondsToRecover = Effect.fnUntraced(function* (waitingRequests) {
+  const settings = withLimits({ retainedItems: 4, waitingRequests })
+  const { layer } = challenge3c.strategies.replicated
+  const cluster = yield* TestCluster.start(layer, { nodes: 3, durability: "replicated", settings })
+  yield* Effect.forEach(Array.range(1, 20), (value) => cluster.ask("n1", broadcast(value)))
+  yield* Effect.all([cluster.crash("n0"), cluster.crash("n2")])
+
+  const began = yield* Clock.currentTimeMillis
+  yield* Effect.forEach(Array.range(21, 28), (value) => Effect.forkChild(cluster.node("n1").ask(broadcast(value))))
+  yield* Effect.all([pass("100 millis"), cluster.restart("n0"), cluster.restart("n2")])
+  while ((yield* cluster.ask("n0", broadcast(0))).type !== "broadcast_ok") {
+    yield* pass("100 millis")
+  }
+  return ((yield* Clock.currentTimeMillis) - began) / 1000
+})
+
+describe("a restarted node that needs a snapshot from a peer whose writes wait for that node", () => {
+  it.effect("recovers at once if the peer's queue has room", () =>
+    Effect.map(secondsToRecover(16), (seconds) => assert.isBelow(seconds, 1))
+  )
+
+  it.effect("recovers only after those writes have timed out if they fill the peer's queue", () =>
+    Effect.map(secondsToRecover(8), (seconds) => assert.strictEqual(Math.floor(seconds), 4))
+  )
+})
