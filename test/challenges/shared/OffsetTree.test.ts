@@ -41,7 +41,7 @@ describe("OffsetTree", () => {
     })
   )
 
-  it("takes records for equal if they differ only in the order of their fields", () => {
+  it("treats records as equal if they differ only in the order of their fields", () => {
     const tree = OffsetTree.insert(OffsetTree.empty, [0, { a: 1, b: [2] }])
     assert.strictEqual(OffsetTree.insert(tree, [0, { b: [2], a: 1 }]), tree)
   })
