@@ -46,7 +46,7 @@ const handlers: Layer.Layer<never, StorageError, RpcServer | Replicated.Gossip> 
       }),
       poll: Effect.fnUntraced(function* ({ offsets }) {
         const state = yield* shared.get
-        return { msgs: Topics.poll(limits, state.topics, offsets, horizon(state, yield* shared.origin)) }
+        return { msgs: Topics.poll(limits, state.topics, offsets, { below: horizon(state, yield* shared.origin) }) }
       }),
       commit_offsets: ({ offsets }) => shared.modify(({ topics }) => [{}, Topics.uncommitted(topics, offsets)]),
       list_committed_offsets: Effect.fnUntraced(function* ({ keys }) {

@@ -90,7 +90,7 @@ describe("Topics", () => {
       ["a", "a0"],
       ["a", "a1"]
     ])
-    assert.deepStrictEqual(Topics.poll(defaultLimits, topics, { a: 0 }, 1), { a: [[0, "a0"]] })
+    assert.deepStrictEqual(Topics.poll(defaultLimits, topics, { a: 0 }, { below: 1 }), { a: [[0, "a0"]] })
     assert.deepStrictEqual(Topics.read(topics, "a", 1), [[0, "a0"]])
   })
 

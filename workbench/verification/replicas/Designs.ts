@@ -75,7 +75,7 @@ const total: Design<LamportFold.State> = {
   shown: (node, nodeIds) => {
     const { order, topics } = node.state()
     const horizon = LamportOrder.horizon(order, nodeIds, node.level === "synced" ? undefined : node.origin())
-    const polled = Topics.poll(defaultLimits, topics, { k: 0 }, horizon)
+    const polled = Topics.poll(defaultLimits, topics, { k: 0 }, { below: horizon })
     return (polled["k"] ?? []).map(([, value]) => value as number)
   },
   recordOf: (element) => (Array.isArray(element) ? { position: element[1], value: element[2] } : undefined)
