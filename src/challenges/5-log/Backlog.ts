@@ -14,6 +14,8 @@ export interface Backlog<A, B> {
   submit(request: A, id?: unknown): Effect.Effect<B, RpcError>
   /** The oldest request. Waits if there is none. */
   readonly oldest: Effect.Effect<A>
+  /** All requests that wait now. */
+  readonly waiting: Effect.Effect<ReadonlyArray<A>>
   /** Up to `max` of the oldest requests. They keep waiting, but no longer count towards `queuedRequests`. */
   batch(max: number): Effect.Effect<ReadonlyArray<A>>
   /** Answers all waiting requests that satisfy a predicate. */
@@ -76,6 +78,7 @@ export const make = Effect.fnUntraced(function* <A, B>(): Effect.fn.Return<Backl
         return Effect.onExit(restore(answer), (exit) => leave(waiter, exit))
       }),
     oldest,
+    waiting: Effect.sync(() => unanswered().map(({ request }) => request)),
     batch: (max) =>
       Effect.sync(() => {
         const batch = unanswered().slice(0, Math.min(max, limits.queuedRequests))
