@@ -175,6 +175,19 @@ describe("replication on slow links", () => {
     })
   )
 
+  it.effect.each([450, 500, 1_000])("fetches a snapshot of 64 parts in ten round trips, at %i ms a hop", (latency) =>
+    Effect.gen(function* () {
+      const cluster = yield* start({ speed: Infinity, latency, sizes: { retainedItems: 4 } })
+      yield* cluster.isolate("n1")
+      yield* cluster.burst("n0", 128)
+      yield* pass("1 second")
+      yield* cluster.heal
+      yield* cluster.restart("n1")
+      yield* pass(10 * 2 * latency)
+      assert.strictEqual(yield* cluster.count("n1"), 128)
+    })
+  )
+
   it.effect("keeps the items that are appended during a snapshot, so that no second snapshot is needed", () =>
     Effect.gen(function* () {
       const cluster = yield* start({ sizes: { retainedItems: 4 } })
