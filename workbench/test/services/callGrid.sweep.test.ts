@@ -40,9 +40,10 @@ describe("the grid of calls", () => {
 
   it("has the manual's share of successful calls in every cell that meets its conditions, up to their limits", () => {
     const [share, speed, hop, loss] = figuresOf(
-      "at least # % of the calls succeed within 10 s if they are resent about every 300 ms for 4 s or longer, " +
-        "the handler replies at once, the link carries twice their load and at least # characters a second, " +
-        "a hop takes at most # ms, and at most # % of the messages are lost"
+      "at least # % of the calls succeed within 10 s under these conditions: " +
+        "- The calls are resent about every 300 ms, for 4 s or longer. - The handler replies at once. " +
+        "- The link carries twice the load of the calls, and at least # characters a second. " +
+        "- A hop takes at most # ms. - At most # % of the messages are lost"
     )
     const meeting = cells.filter(
       ({ condition, variant }) =>
