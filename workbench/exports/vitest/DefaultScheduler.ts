@@ -1,6 +1,7 @@
 /** Applies an order of fibers to Effect's default scheduler, which `it.effect` and `Effect.runPromise` use. */
 import { Clock, Context, Effect, type Fiber, Predicate, Scheduler } from "effect"
 import type { TestClock } from "effect/testing"
+import { clearImmediate, setImmediate } from "node:timers"
 import type { FiberOrder } from "../../world/time/FiberOrder.ts"
 import * as FiberRuntime from "../../world/time/FiberRuntime.ts"
 
@@ -33,6 +34,16 @@ export const takeOver: Effect.Effect<DefaultScheduler> = Effect.suspend(() => {
   return self.operations > 0
     ? Effect.succeed(self)
     : FiberRuntime.unsupported("fibers do not share a default scheduler")
+})
+
+/** Runs an effect on another scheduler, where it takes no turns of an order. */
+export const runOutside = <A>(effect: Effect.Effect<A>): Promise<A> =>
+  Effect.runPromise(effect, { scheduler: withRealTimers })
+
+/** A test may have replaced the global timers, which Effect's own scheduler uses. */
+const withRealTimers = new Scheduler.MixedScheduler("async", (task) => {
+  const immediate = setImmediate(task)
+  return () => clearImmediate(immediate)
 })
 
 const isTestClock = (clock: Clock.Clock): clock is TestClock.TestClock =>

@@ -92,7 +92,13 @@ export const append = ({ result }: RunnerTestCase, lines: ReadonlyArray<string>)
   const last: unknown = errors.pop()
   const error = Predicate.isObject(last) ? last : {}
   const message = Predicate.isString(error["message"]) ? error["message"] : inspect(last ?? [])
-  errors.push({ ...error, ...withLines(message, error["stack"], lines) })
+  const explained = { ...error, ...withLines(message, error["stack"], lines) }
+  errors.push(explained)
+  // Newer versions of Vitest also keep the errors of each run that has ended, and print those.
+  const run = result!.attempts?.at(-1)
+  if (run !== undefined && run.errors?.at(-1) === last) {
+    run.errors = [...(run.errors ?? []).slice(0, -1), explained]
+  }
 }
 
 /** Vitest prints one message for all errors with the same stack, so the stack gets a digest of the lines. */

@@ -118,7 +118,7 @@ const watch = <A, E>(simulation: Effect.Effect<A, E>, work: RealWork): Effect.Ef
 const marginMillis = 250
 
 /** The members of Node's asynchronous resources that show whether they are pending. */
-interface Resource {
+export interface Resource {
   readonly _destroyed?: boolean
   readonly hasRef?: () => boolean | undefined
   readonly ondone?: unknown
@@ -324,7 +324,8 @@ class RealWork implements Outside {
 const watchedType = /^(FSREQ|FILEHANDLECLOSEREQ|GET(ADDR|NAME)INFO|ZLIB|TickObject|Microtask)|REQUEST$/
 
 /** A job of `node:crypto` runs on another thread only if it has a callback. */
-const isRequest = ({ resource, type }: Work): boolean => /^(FSREQ|FILE|GET)/.test(type) || resource.ondone !== undefined
+export const isRequest = ({ resource, type }: Pick<Work, "resource" | "type">): boolean =>
+  /^(FSREQ|FILE|GET)/.test(type) || resource.ondone !== undefined
 
 const isTask = ({ type }: Work): boolean => type === "TickObject" || type === "Microtask"
 

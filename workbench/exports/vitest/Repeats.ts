@@ -1,44 +1,27 @@
-/** Makes Vitest repeat the tests of a file, once for each seed. */
-import type { RunnerTask, RunnerTestCase, TestContext } from "vitest"
+/** Makes Vitest repeat a test, with its whole set-up and teardown. */
+import type { RunnerTestCase, TestContext } from "vitest"
 import * as FailedTest from "./FailedTest.ts"
 
 /** A race that one seed in 30 shows is missed in one test of a thousand. */
 const defaultSeeds = 200
 
-/**
- * The repeats of a test. Vitest reads `task.repeats` only once, before the first run, but compares it before each
- * repeat. That calls `valueOf`, so the repeats can end early.
- */
-class Repeats {
-  readonly #task: RunnerTestCase
-  readonly #count: number
-  startsFibers = false
-  /** How long the unchanged run took, in milliseconds. */
-  usualMillis = 0
-
-  constructor(task: RunnerTestCase) {
-    const { repeats = undecided } = task
-    this.#task = task
-    this.#count = FailedTest.seeds([]).length > 0 ? 1 : repeats === undecided ? defaultSeeds : repeats
+/** The number of seeds of a collected test. Concurrent tests have none: no seed could repeat their shared order. */
+export const seedsOf = ({ concurrent, fails, repeats = undecided }: RunnerTestCase): number => {
+  if (concurrent || fails || repeats === 0) {
+    return 0
   }
-
-  valueOf(): number {
-    return this.startsFibers && this.#task.result?.state !== "fail" ? this.#count : 0
-  }
+  return FailedTest.seeds([]).length > 0 ? 1 : repeats === undecided ? defaultSeeds : repeats
 }
 
-/** The repeats that {@link add} has given to a test. */
-export const of = ({ repeats }: { readonly repeats?: unknown }): Repeats | undefined =>
-  repeats instanceof Repeats ? repeats : undefined
-
-/** Repeats collected tests. Concurrent tests are exempt: they would share one order, which no seed could repeat. */
-export const add = (task: RunnerTask): void => {
-  if (task.type === "suite") {
-    task.tasks.forEach(add)
-  } else if (!task.concurrent && !task.fails && task.repeats !== 0) {
-    Object.assign(task, { repeats: new Repeats(task) })
-    ignoreLayerCounter(task.context)
-  }
+/**
+ * Makes Vitest run a test until `runsAgain` returns false. Vitest reads `task.repeats` only once, but compares it after
+ * each run with its teardown and its retries. That comparison calls `valueOf`.
+ */
+export const control = (task: RunnerTestCase, runsAgain: () => boolean): void => {
+  // A function that is inherited does not keep Vitest from cloning the task.
+  const repeats: unknown = Object.create({ valueOf: (): number => (runsAgain() ? Infinity : 0) })
+  Object.assign(task, { repeats })
+  ignoreLayerCounter(task.context)
 }
 
 /**

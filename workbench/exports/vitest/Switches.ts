@@ -14,8 +14,8 @@ export interface Test {
   readonly again: Effect.Effect<string | undefined, never, Scope.Scope>
   /** Whether an earlier run without switches has passed. */
   readonly hasPassed?: boolean
-  /** Whether all fibers belong to the test. Otherwise its fibers inherit the context of `again`. */
-  readonly isAlone?: boolean
+  /** Whether all fibers that run at present belong to the test. Otherwise its fibers inherit the context of `again`. */
+  readonly isAlone?: () => boolean
   /** Whether to name the timeouts and errors that no switch has caused. In a cluster, most of them are routine. */
   readonly namesTimeouts?: boolean
 }
@@ -110,7 +110,7 @@ const recorded = Effect.fnUntraced(function* (test: Omit<Test, "mode">, switches
   const isSimulated = (context: Context.Context<never>) =>
     Context.get(context, Search) === search &&
     !(Context.get(context, Scheduler.Scheduler) instanceof Scheduler.MixedScheduler)
-  const trace = yield* Trace.record((context) => test.isAlone === true || isSimulated(context))
+  const trace = yield* Trace.record((context) => test.isAlone?.() === true || isSimulated(context))
   if ((yield* Effect.provideService(test.again, Search, search)) !== test.failure) {
     return { marks: new Map<number, TraceText.Mark>(), ending: [], isRepeated: false }
   }

@@ -105,8 +105,17 @@ const lock = Semaphore.makeUnsafe(1)
 
 /** Runs repetitions of a test. A recording replaces global methods, so concurrent tests take turns. */
 export const exclusively = <A>(repetitions: Effect.Effect<A>): Effect.Effect<A> =>
-  // The test has printed its output once already.
-  lock.withPermit(Effect.scoped(Effect.andThen(replace(console, "log", Function.constVoid), repetitions)))
+  lock.withPermit(Effect.scoped(Effect.andThen(silence, repetitions)))
+
+/** Silences `console.log`, because the test has printed its output once already. */
+const silence = Effect.suspend(() => {
+  const { log } = console
+  Object.assign(console, { log: Function.constVoid })
+  // If `log` is a spy that Vitest has removed meanwhile, it must not come back.
+  return Effect.addFinalizer(() =>
+    Effect.sync(() => console.log === Function.constVoid && Object.assign(console, { log }))
+  )
+}).pipe(Effect.uninterruptible)
 
 /** Records until the scope closes. It follows the fibers whose context `isOwn` accepts, and their descendants. */
 export const record = Effect.fnUntraced(function* (isOwn: (context: Context.Context<never>) => boolean) {
@@ -248,6 +257,8 @@ export const record = Effect.fnUntraced(function* (isOwn: (context: Context.Cont
     if (!fibers.has(this) && this !== recorder && isOwn(this.context)) {
       follow(this)
       keepObserving(this)
+      running = fibers.get(this)!
+      steps.push({ kind: "runs", by: running })
     }
     const traced = fibers.get(this)
     if (traced !== undefined) {

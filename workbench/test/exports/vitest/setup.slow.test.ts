@@ -1,10 +1,9 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
-import { Context, Effect, FileSystem, Layer } from "effect"
+import { Effect } from "effect"
 import { root } from "../../support/sourceFiles.ts"
-import { ending } from "../../support/Sources.ts"
 import { promised } from "../../support/exports/vitest/idioms.ts"
 import { correct, racy } from "../../support/exports/vitest/races.ts"
+import { options, type Result, resultOf, resultsOf, vitest } from "../../support/exports/vitest/userProject.ts"
 
 /** A user's tests. Each appends its name to the file `runs` whenever Vitest runs its hooks. */
 const tests = `
@@ -147,55 +146,12 @@ simulated("live in it.simulated", waitLive(), { timeout: 1000 })
 cluster("live in it.cluster", Echo.toLayer({ echo: Effect.succeed }), { size: 1, timeout: 1000 }, waitLive)
 `
 
-interface Result {
-  readonly status: string
-  readonly errors: ReadonlyArray<string>
-  readonly runs: number
-}
-
-/** Runs tests with the setup file, and returns their results by name. `command` is a line for a shell. */
-const vitest = Effect.fnUntraced(function* (source: string, command: string, configFile = "vitest.config.mjs") {
-  const fileSystem = yield* FileSystem.FileSystem
-  const folder = yield* fileSystem.makeTempDirectoryScoped()
-  const config = {
-    test: { setupFiles: [`${root}/workbench/exports/fibers.ts`], reporters: ["default", "./reporter.mjs"] },
-    cacheDir: `${folder}/cache`
-  }
-  yield* fileSystem.symlink(`${root}/node_modules`, `${folder}/node_modules`)
-  yield* fileSystem.writeFileString(
-    `${folder}/${configFile}`,
-    `// Loads glomers/fibers.\nexport default ${JSON.stringify(config)}`
-  )
-  yield* fileSystem.writeFileString(`${folder}/reporter.mjs`, reporter)
-  yield* fileSystem.writeFileString(`${folder}/user.test.ts`, source)
-  const { output } = yield* ending({}, folder, "sh", "-c", command.replace(/\w+ vitest/, "node_modules/.bin/vitest"))
-  assert.notInclude(output, "Unhandled")
-  const runs = (yield* fileSystem.readFileString(`${folder}/runs`)).split("\n")
-  const results: Record<string, Omit<Result, "runs">> = JSON.parse(
-    yield* fileSystem.readFileString(`${folder}/results`)
-  )
-  return (name: string): Result => ({ ...results[name]!, runs: runs.filter((each) => each === name).length })
-}, Effect.scoped)
-
-const reporter = `
-import { writeFileSync } from "node:fs"
-
-export default class {
-  results = {}
-  onTestCaseResult(test) {
-    const { errors = [], state } = test.result()
-    this.results[test.name] = { status: state, errors: errors.map(({ message }) => message) }
-    writeFileSync("results", JSON.stringify(this.results))
-  }
-}
-`
-
-class Results extends Context.Service<Results, (name: string) => Result>()("Results") {}
-
-const resultsOf = (...run: Parameters<typeof vitest>) =>
-  Layer.provideMerge(Layer.effect(Results, vitest(...run)), NodeServices.layer)
-const options = { excludeTestServices: true, timeout: "10 minutes" } as const
-const resultOf = (name: string) => Effect.map(Results, (results) => results(name))
+/** The result of a failed test if only its failing seed runs. The search needs the same number of runs. */
+const withoutEarlierSeeds = ({ errors, runs }: Result): Result => ({
+  status: "failed",
+  errors,
+  runs: runs - (Number(/GLOMERS_SEED=(\d+)/.exec(errors.join())![1]) - 1)
+})
 
 const inWallet = /fails with 1\.\nA fiber yields in withdraw:\n +after .*wallet\.ts:6 .*\n +before .*wallet\.ts:8 /
 
@@ -209,7 +165,7 @@ layer(resultsOf(tests, "npx vitest run"), options)("the setup file glomers/fiber
       const { errors } = yield* resultOf("effect")
       const [, seed] = /GLOMERS_SEED=(\d+) .* -t 'effect'/.exec(errors.join())!
       const again = yield* vitest(tests, `GLOMERS_SEED=${seed} npx vitest run -t ^effect`)
-      assert.deepStrictEqual(again("effect"), { status: "failed", errors, runs: 2 })
+      assert.deepStrictEqual(again("effect"), withoutEarlierSeeds(yield* resultOf("effect")))
     })
   )
 
@@ -305,7 +261,7 @@ layer(resultsOf(sharing, `npx vitest run -c ${otherConfig}`, otherConfig), optio
     Effect.gen(function* () {
       const { errors } = yield* resultOf("workers race")
       const again = yield* vitest(sharing, /^To run it again: (.*)/m.exec(errors.join())![1]!, otherConfig)
-      assert.deepStrictEqual(again("workers race"), { status: "failed", errors, runs: 2 })
+      assert.deepStrictEqual(again("workers race"), withoutEarlierSeeds(yield* resultOf("workers race")))
     })
   )
 
