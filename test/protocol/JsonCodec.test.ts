@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Effect, HashMap, Layer, Option, Result, Schema } from "effect"
+import { Duration, Effect, Function, HashMap, Layer, Option, Result, Schema, SchemaTransformation } from "effect"
 import { Rpc, Rpcs, TestNode } from "../../src/index.ts"
 import { parseJson } from "../../src/protocol/Json.ts"
 import * as JsonCodec from "../../src/protocol/JsonCodec.ts"
@@ -21,6 +21,19 @@ const Timed: Schema.Codec<any, any> = Schema.Struct({
 const treeOf = (value: Schema.Codec<any, any>): Schema.Codec<any, any> =>
   Schema.Struct({ value, children: Schema.Array(Schema.suspend(() => treeOf(value))) })
 const lease = Duration.seconds(5)
+const Cents = Schema.Int.pipe(
+  Schema.decodeTo(Schema.Finite, SchemaTransformation.transform({ decode: (n) => n / 100, encode: (n) => n * 100 }))
+)
+const Renamed = Schema.Struct({ by: Schema.String }).pipe(
+  Schema.decodeTo(
+    Schema.Struct({ name: Schema.String }),
+    SchemaTransformation.transform({
+      decode: (old) => ({ ...old, name: old.by }),
+      encode: ({ name }) => ({ by: name })
+    })
+  )
+)
+const chainOf = (levels: number) => Array.from({ length: levels }).reduce((next) => ({ at: new Date(1), next }), null)
 
 /** A schema, a value, and what is read back if that is not the value itself. */
 const cases: ReadonlyArray<readonly [string, Schema.Codec<any, any>, unknown, unknown?]> = [
@@ -44,6 +57,12 @@ const cases: ReadonlyArray<readonly [string, Schema.Codec<any, any>, unknown, un
     { note: undefined, a: 1 },
     { a: 1 }
   ],
+  ["a number with a composed schema", Cents.pipe(Schema.decodeTo(Schema.Int)), 6_000],
+  [
+    "a text with a composed schema",
+    Schema.StringFromUriComponent.pipe(Schema.decodeTo(Schema.NonEmptyString)),
+    "a%20b"
+  ],
   ["a duration", Schema.Duration, lease],
   [
     "a duration beside an optional field",
@@ -61,6 +80,12 @@ const cases: ReadonlyArray<readonly [string, Schema.Codec<any, any>, unknown, un
     Schema.Union([Schema.Struct({ a: Schema.Int, lease: Schema.Duration }), Schema.Struct({ a: Schema.Int })]),
     { a: 1, lease }
   ],
+  [
+    "Infinity in a union whose other member would ignore that field",
+    Schema.Union([Schema.Struct({ a: Schema.Int, b: Schema.Number }), Schema.Struct({ a: Schema.Int })]),
+    { a: 1, b: Infinity }
+  ],
+  ["an unknown value", Schema.Unknown, { a: [{ b: undefined }] }, { a: [{}] }],
   [
     "the string NaN in a union with numbers",
     Schema.Struct({ ttl, a: Schema.Union([Schema.Number, Schema.String]) }),
@@ -96,7 +121,7 @@ const ofFolded = ({ get, modify }: Replicated.Replicated<ReadonlyArray<unknown>,
   put: (value: unknown) => modify(() => [{}, Option.some(value)])
 })
 
-describe.each(Object.entries(states))("%s", (_, make) => {
+describe.each(Object.entries(states))("%s", (library, make) => {
   const start = Effect.fnUntraced(function* (schema: Schema.Codec<any, any>, value: unknown, changes = {}) {
     const gets: Array<Effect.Effect<ReadonlyArray<unknown>, unknown>> = []
     const handlers = Effect.map(make({ ...last(schema), ...changes }), ({ get, put }) => {
@@ -124,6 +149,18 @@ describe.each(Object.entries(states))("%s", (_, make) => {
     })
   )
 
+  it.effect.each([
+    ["a field that a transformation renames with a spread", Renamed, { name: "ann" }],
+    ["a recursive value of the greatest safe depth", Timed, chainOf(200)]
+  ] as const)("recovers %s if it is strict", ([, schema, value]) =>
+    Effect.gen(function* () {
+      const { get, node } = yield* start(schema, value, { strict: true })
+      yield* Effect.replicateEffect(node.call(Put.put, {}), 10)
+      yield* node.restart
+      assert.deepStrictEqual(yield* get, [value])
+    })
+  )
+
   it.effect("keeps its log while its state fits its schema but not JSON", () =>
     Effect.gen(function* () {
       const { get, node } = yield* start(Schema.Any, 7, { snapshot: dated, compact: dated })
@@ -131,6 +168,26 @@ describe.each(Object.entries(states))("%s", (_, make) => {
       yield* node.restart
       assert.deepStrictEqual(yield* get, [7])
     })
+  )
+
+  // Replication takes such snapshots, as `storedValues.test.ts` shows.
+  const changing = [
+    [undefined, Schema.NullishOr(Schema.String)],
+    ["007", Schema.Union([Schema.BigInt, Schema.String])]
+  ] as const
+
+  it.effect.each(library === "replication" ? [] : changing)(
+    "takes no snapshot that would change %s",
+    ([held, schema]) =>
+      Effect.gen(function* () {
+        const snapshot = Function.constant([{ a: held }])
+        const fold = { snapshot, compact: snapshot, apply: (all: Array<unknown>, item: unknown) => [...all, item] }
+        const { get, node } = yield* start(Schema.Struct({ a: schema }), { a: "x" }, fold)
+        for (let count = 0, running = node; count < 12; count++) {
+          running = yield* Effect.andThen(running.call(Put.put, {}), running.restart)
+          assert.includeDeepMembers([{ a: "x" }], [...(yield* get)])
+        }
+      })
   )
 
   const cyclic: Record<string, unknown> = {}
@@ -169,6 +226,34 @@ describe("JsonCodec", () => {
   it("encodes the deepest value", () => {
     const deep = Array.from({ length: maxJsonDepth }).reduce((inner) => ({ inner }), 0)
     assert.isTrue(Schema.is(Json)(Result.getOrThrow(JsonCodec.of(Schema.Any).write(deep)).json))
+  })
+
+  it.each([500, 1_000, maxJsonDepth])("does not throw when it reads and checks a value of %i levels", (levels) => {
+    const codec = JsonCodec.of(Timed)
+    const [value, json] = [chainOf(levels), JSON.parse(JSON.stringify(chainOf(levels)))]
+    assert.doesNotThrow(() => [codec.read(json), codec.unknownFields(json, value)])
+  })
+
+  it("does not throw if the encoder throws during the search for unknown fields", () => {
+    const a = Schema.String.pipe(
+      Schema.decodeTo(
+        Schema.Int,
+        SchemaTransformation.transform({ decode: Number, encode: (): string => assert.fail() })
+      )
+    )
+    assert.deepStrictEqual(JsonCodec.of(Schema.Struct({ a })).unknownFields({ a: "1", b: 2 }, { a: 1 }), [[]])
+  })
+
+  it("finds an unknown field inside a string of JSON", () => {
+    const codec = JsonCodec.of(Schema.fromJsonString(Schema.Struct({ a: Schema.Int })))
+    assert.deepStrictEqual(codec.unknownFields('{"a":1,"b":2}', { a: 1 }), [[]])
+  })
+
+  it("refuses to write an item that its own strict schema would refuse to read", () => {
+    const room = Schema.String.pipe(Schema.decode(SchemaTransformation.toLowerCase()))
+    const { write } = FoldCodec.ofItems("an item", Schema.Struct({ guest: Renamed, room }), { strict: true })
+    assert.isTrue(Result.isSuccess(write({ guest: { name: "ann" }, room: "a" })))
+    assert.deepStrictEqual(write({ guest: { name: "ann" }, room: "A" }), Result.fail("a field is not in the schema"))
   })
 
   it("names a snapshot with an element that does not fit, or that JSON cannot hold", () => {

@@ -87,7 +87,8 @@ describe("Raft, given a command that some nodes cannot read", () => {
   it.effect.each([false, true])("goes past a leader's snapshot only if it can read it: %s", (hasOpaqueSnapshots) =>
     Effect.gen(function* () {
       const cluster = yield* start("Raft", ["cancel", "cancel", "first"], { hasOpaqueSnapshots })
-      yield* cluster.add("n0", cancel)
+      yield* Effect.andThen(cluster.add("n0", cancel), pass("1 second"))
+      assert.lengthOf(cluster.logged(/cannot read a command/), 1)
       yield* Effect.andThen(cluster.isolate("n2"), pass("2500 millis"))
       yield* cluster.add("n0", ...books(15))
       yield* Effect.andThen(cluster.heal, pass("1 second"))

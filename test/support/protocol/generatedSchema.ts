@@ -5,19 +5,16 @@ export interface Generated {
   readonly name: string
   readonly schema: Schema.Codec<any, any>
   value(): unknown
-  /** Whether JSON cannot distinguish, or cannot hold, some values of the schema. Only those may be refused. */
-  readonly hasLimits: boolean
 }
 
 export const generator = (seed: string) => {
   const random = Effect.runSync(Random.withSeed(Effect.service(Random.Random), seed))
   const pick = <A>(items: ReadonlyArray<A>): A => items[Math.floor(random.nextDoubleUnsafe() * items.length)]!
   const some = <A>(make: () => A) => Array.from({ length: pick([0, 1, 2]) }, make)
-  const leaf = (name: string, schema: Schema.Codec<any, any>, values: ReadonlyArray<unknown>, hasLimits = false) => ({
+  const leaf = (name: string, schema: Schema.Codec<any, any>, values: ReadonlyArray<unknown>) => ({
     name,
     schema,
-    value: () => pick(values),
-    hasLimits
+    value: () => pick(values)
   })
   const anything = [1, "NaN", null, { a: [null] }, { a: undefined }, undefined, Infinity, [undefined]]
   const number = leaf("Number", Schema.Number, [1.5, Infinity, -Infinity, Number.NaN])
@@ -32,27 +29,24 @@ export const generator = (seed: string) => {
     leaf("Duration", Schema.Duration, [Duration.millis(5), Duration.infinity]),
     leaf("DurationFromMillis", Schema.DurationFromMillis, [Duration.millis(5)]),
     leaf("Json", Schema.Json, [1, "NaN", null, { a: [null] }]),
-    leaf("Any", Schema.Any, anything, true),
-    leaf("Unknown", Schema.Unknown, anything, true)
+    leaf("Any", Schema.Any, anything),
+    leaf("Unknown", Schema.Unknown, anything)
   ]
 
   const around = (name: string, inner: Generated, schema: Schema.Codec<any, any>, value: () => unknown): Generated => ({
     name: `${name}(${inner.name})`,
     schema,
-    value,
-    hasLimits: inner.hasLimits
+    value
   })
   const union = (one: Generated, other: Generated): Generated => ({
     name: `Union(${one.name}, ${other.name})`,
     schema: Schema.Union([one.schema, other.schema]),
-    value: () => pick([one, other]).value(),
-    hasLimits: true
+    value: () => pick([one, other]).value()
   })
   const struct = (a: Generated, b: Generated): Generated => ({
     name: `Struct(${a.name}, ${b.name})`,
     schema: Schema.Struct({ a: a.schema, b: b.schema }),
-    value: () => ({ a: a.value(), b: b.value() }),
-    hasLimits: a.hasLimits || b.hasLimits
+    value: () => ({ a: a.value(), b: b.value() })
   })
   const list = (a: Generated) => around("Array", a, Schema.Array(a.schema), () => some(a.value))
   const tree = (value: Schema.Codec<any, any>): Schema.Codec<any, any> =>
@@ -68,16 +62,12 @@ export const generator = (seed: string) => {
     (a) => around("Option", a, Schema.Option(a.schema), () => Option.some(a.value())),
     (a) => around("HashMap", a, Schema.HashMap(Schema.Int, a.schema), () => HashMap.make([1, a.value()])),
     (a) => around("NullOr", a, Schema.NullOr(a.schema), () => pick([null, a.value()])),
-    (a) => ({
-      ...around("UndefinedOr", a, Schema.UndefinedOr(a.schema), () => pick([undefined, a.value()])),
-      hasLimits: true
-    }),
+    (a) => around("UndefinedOr", a, Schema.UndefinedOr(a.schema), () => pick([undefined, a.value()])),
     (a) =>
       around("optional", a, Schema.Struct({ c: Schema.optional(a.schema) }), () =>
         pick([{}, { c: undefined }, { c: a.value() }])
       ),
     (a, b) => ({
-      ...struct(a, b),
       name: `TaggedUnion(${a.name}, ${b.name})`,
       schema: Schema.TaggedUnion({ A: { v: a.schema }, B: { v: b.schema } }),
       value: () =>
