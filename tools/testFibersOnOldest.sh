@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Runs the tests of fibers on the oldest versions that the peer ranges of package.json admit. The order of fibers
 # depends on details of Effect's runtime and of Vitest's runner. It works on a copy, so the checkout keeps its packages.
-# It also runs the test of a fault that only the oldest Effect has.
+# It also runs the test of a fault that only the oldest Effect has, and the tests of the codec, which copies nodes of
+# Effect's syntax trees.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PATH="$PWD/node_modules/.bin:$PATH"
@@ -18,7 +19,7 @@ const dependencies = Object.fromEntries(peers.map(([name, range]) => [name, /\d+
 dependencies["@effect/platform-node-shared"] = dependencies["@effect/platform-node"]
 console.log(JSON.stringify({ type: "module", version: manifest.version, dependencies }))
 END
-cp -R src workbench examples tsconfig.json "$folder"
+cp -R src test workbench examples tsconfig.json "$folder"
 
 cd "$folder"
 npm install --prefix . --no-audit --no-fund --loglevel error
@@ -36,4 +37,4 @@ export default {
   test: { isolate: false, maxWorkers: 1, testTimeout: 600_000, include: ["**/*.{test,oldest}.ts"] }
 }
 END
-node_modules/.bin/vitest run examples/wallet workbench/test/exports/vitest/{fibers,setup,runners.oldest,FailedTest,RealWork,TraceText} workbench/test/world/time/FiberRuntime
+node_modules/.bin/vitest run test/protocol/{JsonCodec,everySchema,generatedSchemas} examples/wallet workbench/test/exports/vitest/{fibers,setup,runners.oldest,FailedTest,RealWork,TraceText} workbench/test/world/time/FiberRuntime

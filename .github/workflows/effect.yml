@@ -1,5 +1,5 @@
-# Runs the tests that depend on details of Effect and Vitest, which may change in any release: the order of fibers, and
-# applications of Effect's cluster. The tests of Effect's own faults fail once Effect has fixed them.
+# Runs the tests that depend on details of Effect and Vitest, which may change in any release: the order of fibers, the
+# codec of folds, and applications of Effect's cluster. The tests of Effect's own faults fail once Effect has fixed them.
 name: newest effect
 
 on:
@@ -27,7 +27,7 @@ jobs:
           npm install --no-save --no-audit --no-fund
           effect@latest @effect/platform-node@latest @effect/vitest@latest vitest@latest
       - run: >-
-          npx vitest run --project unit --project exports --project workbench examples
+          npx vitest run --project unit --project exports --project slow --project workbench examples test/protocol
           workbench/test/exports/vitest/runners
           workbench/test/exports/vitest/fibers workbench/test/exports/vitest/setup workbench/test/world/time/FiberRuntime
       - run: tools/testFibersOnOldest.sh
