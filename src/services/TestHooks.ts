@@ -29,6 +29,10 @@ export interface RaftState {
   /** Identifies the entry. A cluster that has lost its log has other entries at the same indexes. */
   readonly entry: string
   readonly state: unknown
+  /** Whether the state began with a snapshot, and not with the fold's initial state. */
+  readonly isRestored: boolean
+  /** Whether the fold sets `strict`. */
+  readonly isStrict: boolean
   /** Takes a snapshot of the state. Undefined if JSON cannot hold it. */
   readonly snapshot: () => ReadonlyArray<Schema.Json> | undefined
   /** Reads and writes another node's snapshot with this node's schema. Undefined if the schema refuses it. */

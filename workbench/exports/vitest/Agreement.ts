@@ -3,6 +3,9 @@
  *
  * States are compared by their snapshots, without regard to the order of any list, since a correct fold may list a set
  * in any order. So two states that differ only in an order count as the same.
+ *
+ * A correct `restore` may also tidy up its state, which then gives other snapshots. So if one of the two states was
+ * restored, a difference is only a warning, unless the fold sets `strict`.
  */
 import { Equal, Predicate, type Schema } from "effect"
 import { isList } from "../../../src/protocol/Json.ts"
@@ -15,9 +18,9 @@ interface Seen extends RaftState {
   readonly text: string
 }
 
-/** Makes the observer of one run. It throws, which stops the node and so fails the test. */
-export const make = (): RaftObserver => {
-  /** The first state that any node had at each of the latest positions. */
+/** Makes the observer of one run of a test. It throws, which stops the node and so fails the test. */
+export const make = (test: object): RaftObserver => {
+  /** The first state at each of the latest positions. A state that was not restored replaces one that was. */
   const first = new Map<string, Seen>()
   /** By the name of a log, the distance between the indexes that are compared. It grows with the state. */
   const strides = new Map<string, number>()
@@ -34,11 +37,28 @@ export const make = (): RaftObserver => {
     if (other === undefined) {
       first.set(position, seen)
       first.delete(first.size > keptPositions ? first.keys().next().value! : "")
-    } else if (differ(other, seen)) {
-      throw new Error(describe(other, seen))
+      return
+    }
+    if (differ(other, seen)) {
+      report(test, other, seen)
+    }
+    if (other.isRestored && !seen.isRestored) {
+      first.set(position, seen)
     }
   }
 }
+
+const report = (test: object, one: Seen, other: Seen): void => {
+  if (one.isStrict || other.isStrict || !(one.isRestored || other.isRestored)) {
+    throw new Error(describe(one, other))
+  }
+  if (!warnedTests.has(test)) {
+    warnedTests.add(test)
+    console.warn(`Warning: ${describe(one, other)}. With \`strict: true\` in the fold, this fails the test.`)
+  }
+}
+
+const warnedTests = new WeakSet<object>()
 
 /** How many characters of snapshots are compared for each command, on average. */
 const charactersPerCommand = 2_000
@@ -84,6 +104,7 @@ const describe = (one: Seen, other: Seen): string => {
   return (
     `the replicas of "${one.log}" differ after the same commands, at entry ${one.index} of the log: the snapshot of ` +
     `${one.node} has ${only(one, other)}, and that of ${name} has ${only(other, one)}. Check that \`apply\` uses only ` +
-    "the state and the command, that `snapshot` and `restore` lose nothing, and that no node has dropped a field"
+    "the state and the command, and that no node has dropped a field. A restored state must give the same snapshots " +
+    "as the original, so `snapshot` and `restore` must lose nothing, and only `snapshot` may tidy up"
   )
 }

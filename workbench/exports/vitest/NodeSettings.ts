@@ -15,9 +15,15 @@ export interface Options {
 /**
  * Returns the nodes of one run. A layer gets its `durability`, limits with which a few dozen commands reach its
  * snapshots, and the check that the replicas of Raft agree. If a test measures the cost of the nodes, they keep their
- * real limits. Throws if `durability` is unknown, or is given for a program.
+ * real limits. Runs with the same `test` share one warning.
+ *
+ * Throws if `durability` is unknown, or is given for a program.
  */
-export const apply = (nodes: Nodes, { durability }: Options, { measuresCost = false } = {}): Effect.Effect<Nodes> => {
+export const apply = (
+  nodes: Nodes,
+  { durability }: Options,
+  { measuresCost = false, test = {} } = {}
+): Effect.Effect<Nodes> => {
   if (durability !== undefined && !durabilityLevels.includes(durability)) {
     throw new TypeError(`durability is ${durability}, expected one of ${durabilityLevels.join(", ")}`)
   }
@@ -26,7 +32,7 @@ export const apply = (nodes: Nodes, { durability }: Options, { measuresCost = fa
       Layer.provide(nodes, [
         durability === undefined ? Layer.empty : Layer.succeed(Durability, durability),
         measuresCost ? Layer.empty : Layer.succeed(NodeLimits, earlySnapshots),
-        Layer.succeed(RaftObserver, Agreement.make())
+        Layer.succeed(RaftObserver, Agreement.make(test))
       ])
     )
   }

@@ -61,8 +61,8 @@ export const run = Effect.fnUntraced(function* (
   const settings = { ...rest, ...(chosen && { interventions: chosen }) }
   const { seed } = settings
   const again = FailedTest.command(seed, context)
-  const measuresCost = settings.limits !== undefined
-  const simulation = Effect.flatMap(NodeSettings.apply(nodes, { durability }, { measuresCost }), (configured) =>
+  const purpose = { measuresCost: settings.limits !== undefined, test: context.task }
+  const simulation = Effect.flatMap(NodeSettings.apply(nodes, { durability }, purpose), (configured) =>
     JudgedTest.run(configured, settings)
   )
   const real = yield* RealWork.runNodes(nodes, simulation, ({ result }) => !result.valid)

@@ -2,6 +2,8 @@ import { Array, Cause, Effect, Exit, Schema } from "effect"
 import { Node, Rpc, Rpcs } from "glomers"
 import { Raft } from "glomers/raft"
 import { assert, describe, it } from "glomers/vitest"
+import { vi } from "vitest"
+import * as Agreement from "../../../exports/vitest/Agreement.ts"
 import * as Cluster from "../../../exports/vitest/cluster.ts"
 
 const Names = Rpcs.make(Rpc.make("add", { request: { name: Schema.String } }))
@@ -56,12 +58,64 @@ describe("a test of Raft", () => {
     })
   )
 
-  it.effect("fails if a large state loses a part in a restart", (context) =>
+  it.effect("fails if the large state of a strict fold loses a part in a restart", (context) =>
     Effect.gen(function* () {
-      const layer = layerOf(() => ({ restore: ([names]: Array<Array<string>>) => new Set(names!.slice(1)) }))
+      const layer = layerOf(() => ({
+        strict: true,
+        restore: ([names]: Array<Array<string>>) => new Set(names!.slice(1))
+      }))
       assert.include(yield* failureOf(context, layer, layer, { length: 500 }), "differ after the same commands")
     })
   )
+
+  /** A correct fold whose state is a list of batches, which `restore` joins. */
+  const batches = {
+    initial: [],
+    apply: (state: Array<Array<string>>, name: string) => [{}, [...state, [name]]],
+    snapshot: (state: Array<Array<string>>) => state,
+    restore: (lists: Array<Array<string>>) => [lists.flat()]
+  }
+
+  it.effect("only warns, once in all its runs, if a restored state gives other snapshots", (context) =>
+    Effect.gen(function* () {
+      const warn = vi.spyOn(console, "warn").mockImplementation(() => {})
+      context.onTestFinished(() => warn.mockRestore())
+      assert.isUndefined(
+        yield* failureOf(
+          context,
+          layerOf(() => batches)
+        )
+      )
+      assert.isUndefined(
+        yield* failureOf(
+          context,
+          layerOf(() => batches)
+        )
+      )
+      assert.lengthOf(warn.mock.calls, 1)
+      assert.match(warn.mock.calls[0]![0], /replicas of "names" differ .* restored state must give the same snapshots/)
+    })
+  )
+
+  it.effect("fails for the same fold if it is strict", (context) =>
+    Effect.gen(function* () {
+      const failure = yield* failureOf(
+        context,
+        layerOf(() => ({ ...batches, strict: true }))
+      )
+      assert.include(failure, "restored state must give the same snapshots")
+    })
+  )
+
+  it("fails if two states without a snapshot differ, even if a restored state came first", () => {
+    const observe = Agreement.make({})
+    const common = { log: "names", index: 1, entry: "1", isStrict: false, rewrite: (elements: any) => elements }
+    const report = (node: string, state: number, isRestored: boolean) =>
+      observe({ ...common, node, state, isRestored, snapshot: () => [state] })
+    report("n0", 1, true)
+    report("n1", 1, false)
+    assert.throws(() => report("n2", 2, false), /n1 has \[1\], and that of n2 has \[2\]/)
+  })
 
   const Named = Schema.Struct({ name: Schema.String })
   const named = { snapshot: (state: State) => Array.fromIterable(state).map((name) => ({ name, size: 1 })) }
@@ -94,8 +148,8 @@ describe("a test of Raft", () => {
       assert.isUndefined(
         yield* failureOf(
           context,
-          layerOf(() => first),
-          layerOf(() => second)
+          layerOf(() => ({ ...first, strict: first === second })),
+          layerOf(() => ({ ...second, strict: true }))
         )
       )
     })
