@@ -52,6 +52,8 @@ export interface TestCluster {
 
   /** Stops a node at once. It loses its memory, and what it has not synced to its disk. */
   crash(id: string): Effect.Effect<void>
+  /** Crashes a node, and gives it an empty disk. */
+  replaceDisk(id: string): Effect.Effect<void>
   /** Crashes a node if it runs, and starts it 20 ms later. Returns the reply to its `init`. */
   restart(id: string, options?: { readonly nodeIds?: ReadonlyArray<string> }): Effect.Effect<Body>
 }
@@ -184,6 +186,7 @@ export const start = Effect.fnUntraced(function* (
     isolate: (id) => lose(({ dest, src }) => src === id || dest === id),
     heal: Effect.sync(() => void (losses = [])),
     crash,
+    replaceDisk: (id) => Effect.map(crash(id), () => void disks.set(id, TestDisk.make())),
     restart: Effect.fnUntraced(function* (id, options) {
       yield* crash(id)
       yield* pass("20 millis")
