@@ -19,6 +19,10 @@ describe("the lanes of the search", () => {
     assert.deepStrictEqual(Array.difference(seeded, known), [], "use `sweep`, or add the file to `withFixedSeeds`")
   })
 
+  it("have a test of the solutions that only draws from `Random`", () => {
+    assert.include(known, "test/challenges/shared/OffsetTree.test.ts")
+  })
+
   it("name only files that exist", () => {
     assert.deepStrictEqual(Array.difference(known, testsOf(root)), [])
   })

@@ -18,8 +18,11 @@ export interface Lane {
 export const lanesOf = (root: string): ReadonlyArray<Lane> => {
   const others = Array.difference(testsOf(root), [swarm, recovery, ...walks, ...Object.keys(withFixedSeeds)])
   const sweeps = others.filter((file) => uses(/\bsweep\(|SWEEP_SEEDS|\bchosen\b.*\/sweep\.ts/, join(root, file)))
-  const properties = others.filter((file) =>
-    uses(/\.prop\(|\bArbitrary\.(check|sample)|PROPERTY_SEED/, join(root, file))
+  const properties = others.filter(
+    (file) =>
+      uses(/\.prop\(|\bArbitrary\.(check|sample)|PROPERTY_SEED/, join(root, file)) ||
+      // In the tests of the solutions, `PROPERTY_SEED` also seeds Effect's default `Random`.
+      (file.startsWith("test/") && uses(/\bRandom\.(next|shuffle|choice)/, join(root, file)))
   )
   return [
     { name: "swarm test, defaults", share: 55, seeds: 4, turns: [[swarm, "-t", "default .*, seed"]] },
