@@ -7,7 +7,6 @@ import { spawnSync } from "node:child_process"
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs"
 import { resolve } from "node:path"
 import { pathToFileURL } from "node:url"
-import { setFlagsFromString } from "node:v8"
 
 const program = resolve("dist/glomers.mjs")
 
@@ -51,9 +50,6 @@ process.on("exit", () => {
     symlinkSync("npm-start/latest", "store/latest")
   }
 })
-
-// These runs are too short to repay the last tier of V8's compilers, which would compete with them for the cores.
-setFlagsFromString("--no-turbofan")
 
 process.argv.splice(1, 1, program, "test", "all", "--out", store)
 await import(pathToFileURL(program))

@@ -1,10 +1,24 @@
-/** `npm start`, in a small clone whose build writes a stand-in for the program. */
+/** `npm start`, in small clones that have the built program or a stand-in for it. */
 import { execFileSync } from "node:child_process"
-import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs"
-import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync
+} from "node:fs"
+import { delimiter, dirname } from "node:path"
+import { assert } from "@effect/vitest"
 import { Effect } from "effect"
+import { Bundle, describeProgram } from "../support/cli/Bundle.ts"
 import { temporaryDirectory } from "../support/cli/Printed.ts"
+
+const root = `${import.meta.dirname}/../../..`
 
 /** Stores an empty run in the last folder that `--out` names, and prints the run's path. */
 const program = `
@@ -26,11 +40,38 @@ const makeClone = Effect.map(temporaryDirectory, (cwd) => {
   writeFileSync(`${cwd}/src/other.ts`, "")
   const node = (...args: ReadonlyArray<string>) =>
     `${cwd}/${execFileSync(process.execPath, args, { cwd, encoding: "utf8" })}`
-  const start = (...args: ReadonlyArray<string>) => node(`${import.meta.dirname}/../../../tools/start.mjs`, ...args)
+  const start = (...args: ReadonlyArray<string>) => node(`${root}/tools/start.mjs`, ...args)
   return { cwd, node, start }
 })
 
-layer(NodeServices.layer, { excludeTestServices: true })("npm start", (it) => {
+describeProgram("npm start", (it) => {
+  it.effect("with the real program leaves only its last runs, and glomers open finds the last of them", () =>
+    Effect.gen(function* () {
+      const { cwd } = yield* makeClone
+      for (const file of ["package.json", "tools/start.mjs", "tools/unlinkBrokenNode.sh"]) {
+        cpSync(`${root}/${file}`, `${cwd}/${file}`)
+      }
+      cpSync(dirname((yield* Bundle).executable), `${cwd}/dist`, { recursive: true })
+      // The program has to be newer than its sources, or it would be built again.
+      const later = statSync(`${cwd}/dist/glomers.mjs`).mtimeMs / 1000 + 60
+      utimesSync(`${cwd}/dist/glomers.mjs`, later, later)
+      const env = { ...process.env, PATH: `${dirname(process.execPath)}${delimiter}${process.env["PATH"]}` }
+      const start = (): ReadonlyArray<string> => {
+        execFileSync("npm", ["start", "--", "--time-limit", "1", "--rate", "20"], { cwd, env, stdio: "pipe" })
+        return globSync(`${cwd}/store/npm-start/*/*-seed-*`).map((run) => realpathSync(run))
+      }
+      const [first, second] = [start(), start()]
+      assert.deepStrictEqual([first.length, second.length], [14, 14])
+      assert.isEmpty(first.filter(existsSync))
+
+      // With this PATH, the command finds no browser to start.
+      const options = { cwd, env: { PATH: cwd }, encoding: "utf8", stdio: "pipe" } as const
+      const page = execFileSync(process.execPath, ["dist/glomers.mjs", "open"], options).trim()
+      assert.include(second, dirname(page))
+      assert.isTrue(existsSync(page))
+    })
+  )
+
   it.effect("deletes the runs of the previous npm start, and no other run, not even in its own folder", () =>
     Effect.map(makeClone, ({ cwd, node, start }) => {
       const first = start()

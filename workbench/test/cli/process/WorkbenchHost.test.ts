@@ -48,15 +48,16 @@ describeProgram("the workbench on an old Node", (it) => {
 
   it.effect("does not restart a program that calls the command line as a library", () =>
     Effect.sync(() => {
-      const program = `delete WebAssembly.Suspending
-          console.log("started")
+      const program = `console.log("started")
           const { Effect } = await import("effect")
           const { invoke } = await import("${new URL("../../support/cli/Invocation.ts", import.meta.url).href}")
-          await Effect.runPromise(invoke(["check", "/dev/null/none"]))`
-      const { status, stdout } = spawnSync(process.execPath, ["--input-type=module", "--eval", program], {
+          await import("${older("20.20.2")}")
+          console.error((await Effect.runPromise(invoke(["check", "/dev/null/none"]))).stderr)`
+      const { status, stderr, stdout } = spawnSync(process.execPath, ["--input-type=module", "--eval", program], {
         encoding: "utf8"
       })
       assert.deepStrictEqual([status, stdout], [0, "started\n"])
+      assert.include(stderr, "glomers: /dev/null/none")
     })
   )
 
