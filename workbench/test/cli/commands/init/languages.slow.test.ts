@@ -5,6 +5,7 @@ import { type Language, languageNames, languages } from "../../../../cli/templat
 import { hasLockStep } from "../../../support/world/guests/lockstep/probes.ts"
 import { Bundle, describeProgram } from "../../../support/cli/Bundle.ts"
 import { addHandlers } from "../../../support/cli/commands/init/handlers.ts"
+import { ownTestCases, runOwnTest } from "../../../support/cli/commands/init/ownTestCases.ts"
 import { asProcess, failedCases, inSimulatedTime } from "../../../support/cli/commands/init/protocolCases.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { once } from "../../../support/once.ts"
@@ -61,11 +62,18 @@ describeProgram("a node of glomers init", (it) => {
     const language: Language = languages[name]
     const hasTools = isThere(language)
 
-    it.effect.skipIf(!hasTools)(`in ${name} passes its own test, and follows the protocol as a process`, () =>
+    for (const { action, behaviour, verify } of ownTestCases) {
+      it.effect.skipIf(!hasTools)(`in ${name} has its own test, which ${behaviour}`, () =>
+        Effect.gen(function* () {
+          verify(yield* runOwnTest(name, yield* built(name), action), name)
+        })
+      )
+    }
+
+    it.effect.skipIf(!hasTools)(`in ${name} follows the protocol as a process`, () =>
       Effect.gen(function* () {
         const folder = yield* built(name)
         if (name !== "ts") {
-          run(language.test, folder)
           const test = `node ${(yield* Bundle).executable} test 1 --json --time-limit 1 --bin ${language.bin}`
           assert.include(run(test, folder), '"valid":true')
         }

@@ -15,17 +15,19 @@ def talk(*bodies):
     def send(src, body):
         print(json.dumps({"src": src, "dest": "n0", "body": body}), file=node.stdin, flush=True)
 
-    for msg_id, request in enumerate([init, *bodies]):
-        send("c1", {**request, "msg_id": msg_id})
-        while msg_id not in replies:
-            message = json.loads(node.stdout.readline())
-            body = message["body"]
-            if "in_reply_to" in body:
-                replies[body["in_reply_to"]] = body
-            elif "msg_id" in body:
-                send(message["dest"], {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"], "value": 0})
-    node.kill()
-    node.communicate()
+    try:
+        for msg_id, request in enumerate([init, *bodies]):
+            send("c1", {**request, "msg_id": msg_id})
+            while msg_id not in replies:
+                message = json.loads(node.stdout.readline())
+                body = message["body"]
+                if "in_reply_to" in body:
+                    replies[body["in_reply_to"]] = body
+                elif "msg_id" in body:
+                    send(message["dest"], {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"], "value": 0})
+    finally:
+        node.kill()
+        node.communicate()
     return replies
 
 
