@@ -9,7 +9,15 @@ import { getOrInsert } from "../data/MultiMap.ts"
 import { firstWhere } from "../data/Sorted.ts"
 import * as FaultsInForce from "../record/FaultsInForce.ts"
 import { firstFinal } from "../record/firstFinal.ts"
-import { allNodes, type Call, calls, type ClientBinding, type History, nodeName } from "../record/History.ts"
+import {
+  allNodes,
+  type Call,
+  calls,
+  type ClientBinding,
+  type History,
+  nodeName,
+  threadIndex
+} from "../record/History.ts"
 import { isClient } from "../record/isClient.ts"
 import type { Journal, JournalEntry } from "../record/Journal.ts"
 import * as Trace from "../record/Trace.ts"
@@ -143,28 +151,49 @@ export const sentOf = ({ message: { body, dest, src } }: Traced) => ({ src, dest
 
 /**
  * Finds the requests of an operation. A history names processes, whereas messages name clients. A process uses one
- * client from its first request to its last, and no other process uses that client. So a client belongs to a process if
- * all the client's requests were sent during operations of that process.
+ * client from its first request to its last, and usually no other process uses that client. So a client belongs to a
+ * process if all the client's requests were sent during operations of that process.
  */
 const requestFinder = (setting: Setting, { messages }: Trace.Trace, isSetup: Run["isSetup"]): Run["requestsOf"] => {
   const asked = messages.filter(({ message }) => isClient(message.src))
   const byClient = [...Map.groupBy(asked, ({ message }) => message.src).values()]
   const byProcess = Map.groupBy(calls(setting.history), ({ invocation }) => invocation.process)
   const found = new Map<number, ReadonlyArray<Traced>>()
+  const reused = new Map<number, ReadonlyArray<Traced>>()
 
   /** The requests of the client that made these operations, which do not overlap. */
-  const clientOf = (own: ReadonlyArray<Call>, node: string): ReadonlyArray<Traced> => {
+  const clientOf = (own: ReadonlyArray<Call>, node: string): ReadonlyArray<Traced> | undefined => {
     const isDuring = ({ sent }: Traced) =>
       (own[firstWhere(own, (call) => endOf(call) >= sent)]?.invocation.time ?? Infinity) <= sent
-    return byClient.find((all) => all[0]!.message.dest === node && all.every(isDuring) && !all.some(isSetup)) ?? []
+    return byClient.find((all) => all[0]!.message.dest === node && all.every(isDuring) && !all.some(isSetup))
   }
+
+  /**
+   * The requests of a client that all processes of a thread share, or none if several clients fit. Maelstrom reuses
+   * clients for `lin-kv`, unique ids and transactions, where each operation has exactly one request.
+   */
+  const reusedClientOf = (thread: number, node: string): ReadonlyArray<Traced> =>
+    getOrInsert(reused, thread, () => {
+      const own = calls(setting.history).filter(({ invocation }) => threadIndex(invocation, setting) === thread)
+      const isDuring = ({ sent }: Traced, index: number) =>
+        own[index]!.invocation.time <= sent && sent <= endOf(own[index]!)
+      const fitting = byClient.filter(
+        (all) => all[0]!.message.dest === node && all.length === own.length && all.every(isDuring) && !all.some(isSetup)
+      )
+      return fitting.length === 1 ? fitting[0]! : []
+    })
 
   return (call) => {
     const { f, process, value } = call.invocation
     const own = byProcess.get(process) ?? [call]
+    const node = nodeName(call.invocation, setting)
     const during = sentDuring(
       call,
-      getOrInsert(found, process, () => clientOf(own, nodeName(call.invocation, setting)))
+      getOrInsert(
+        found,
+        process,
+        () => clientOf(own, node) ?? reusedClientOf(threadIndex(call.invocation, setting), node)
+      )
     )
     // In simulated time, several operations can follow one another in the same instant, with one request each.
     const touching = own.slice(
