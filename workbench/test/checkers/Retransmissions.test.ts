@@ -40,10 +40,24 @@ it("names requests that are repeated side by side with new ids", () => {
   )
 })
 
+it.each([1, 2, 4])("names a growing number of requests that are each repeated every %i s with a new id", (period) => {
+  const due = (second: number) =>
+    Array.from({ length: Math.floor(second / period) + 1 }, (_, round) => second - round * period)
+  assert.lengthOf(
+    remarksOf((second) => due(second).map((value) => copy(100 * second + value + 1, value))),
+    1
+  )
+})
+
 it.each<[string, (second: number) => ReadonlyArray<object>]>([
   ["a heartbeat with a new id each time", (second) => [copy(second + 1, 7)]],
   ["a heartbeat whose library writes the id 0", () => [copy(0, 7)]],
   ["gossip whose content changes at the end", (second) => [copy(second + 1, second < 18 ? 7 : 8)]],
+  [
+    "gossip that returns to its first content between its news",
+    (second) => [copy(second + 1, second % 2 === 0 ? 0 : second)]
+  ],
+  ["gossip that returns to two of its old contents", (second) => [copy(second + 1, second < 10 ? second : second % 2)]],
   ["messages without an id", () => [7, 8].map((value) => ({ type: "copy", value }))],
   ["requests that are answered", () => [copy(1, 7), reply(1)]],
   ["requests of which one was answered", (second) => [copy(1, 7), ...(second === 0 ? [copy(2, 8), reply(2)] : [])]],
