@@ -25,7 +25,7 @@ type Misfit = {
   source?: Write | undefined
   latest?: Write | undefined
   failed?: Write | undefined
-  /** The last write of that value to another key, if no operation had written it to this key. */
+  /** The last write of a read's value to another key, if no operation had written that value to this key. */
   elsewhere?: (Write & { key: unknown }) | undefined
   order?: "time" | "found" | undefined
 }
@@ -76,10 +76,7 @@ const misfit = (facts: Misfit, cite: Citations): string => {
       ? `the key held ${held[0] === "nothing" ? "nothing yet" : held[0]}`
       : `${before === 1 ? "after the operation" : `in whatever order the ${before} operations`} ` +
         `${isShort ? "shown " : ""}before it ${before === 1 ? "" : "took place, "}the key held ${list(held, "or")}`) +
-    writes(facts, cite) +
-    (facts.isUnwrittenZero
-      ? ". No operation wrote 0 to this key before: if registers begin with 0, use glomers check --initial-value 0"
-      : "")
+    writes(facts, cite)
   )
 }
 

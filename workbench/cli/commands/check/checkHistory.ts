@@ -1,6 +1,7 @@
 /** `glomers check`: judges a stored run and prints the verdict. */
 import { Console, Effect, Option, Path, Struct } from "effect"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import { singleRegister } from "../../../checkers/LinKvChecker.ts"
 import type { Validity } from "../../../checkers/Verdict.ts"
 import { cannotRun, Invalid } from "../../../plan/CannotRun.ts"
 import * as FailureText from "../../../plan/FailureText.ts"
@@ -34,7 +35,7 @@ export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<ty
   const hasOtherFlags = Option.isSome(input.consistencyModels) || Option.isSome(input.availability)
   yield* remark([
     ...(key === undefined
-      ? []
+      ? aboutInitialValue(report)
       : [`${yield* StoredRun.historyFile(run)} has only the operations on key ${key} of a run`]),
     ...(isText ? aboutText(workloads[report.workload], report.strict) : []),
     ...(assumed === undefined ? [] : [`${run.path} ${lacking}: all that are not given are ${assumed}`]),
@@ -55,6 +56,17 @@ const withoutWorkloadFigures = (report: TestReport.TestReport): TestReport.TestR
   ...report,
   results: Struct.omit(report.results, ["workload"])
 })
+
+/**
+ * Suggests an initial value for a whole history without keys, which only another tool writes. In the runs of glomers
+ * and Maelstrom every key begins absent, so an initial value would hide a bug.
+ */
+const aboutInitialValue = ({ anomalies }: TestReport.TestReport): ReadonlyArray<string> =>
+  anomalies.some(
+    ({ finding }) => finding?.kind === "nonlinearizable" && finding.key === singleRegister && finding.isUnwrittenZero
+  )
+    ? ["no operation wrote 0 before that value was found: if the register begins with 0, add --initial-value 0"]
+    : []
 
 /** What the verdict about a `history.txt` rests on, if the workload ends with final operations. */
 const aboutText = ({ added, finalGenerator }: AnyWorkload, strict: boolean): ReadonlyArray<string> =>
