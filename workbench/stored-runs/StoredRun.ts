@@ -129,7 +129,8 @@ const requireReport = Effect.fnUntraced(function* (file: string) {
 })
 
 /** The history file that was named, or else the best one in the run's folder. Fails with `CannotRun` if it has none. */
-export const historyFile = Effect.fnUntraced(function* ({ folder, isSingleFile, names, path: given }: StoredRun) {
+export const historyFile = Effect.fnUntraced(function* (run: StoredRun) {
+  const { folder, isSingleFile, names, path: given, report } = run
   const path = yield* Path.Path
   if (isSingleFile || (given !== folder && isHistory(path.basename(given)))) {
     return given
@@ -139,6 +140,9 @@ export const historyFile = Effect.fnUntraced(function* ({ folder, isSingleFile, 
     names.filter((name) => historyName.test(name)).toSorted(Order.flip(Order.String))[0] ??
     names.find((name) => name === "history.txt")
   if (found === undefined) {
+    if (report !== undefined && TestReport.isUnjudged(report.results)) {
+      return yield* cannotRun(`${folder} was interrupted before its history was stored`)
+    }
     const hint = names.includes("latest") ? `; the last run is ${path.join(folder, "latest")}` : ""
     const expected = "expected a history.jsonl, history.edn or history.txt"
     return yield* cannotRun(

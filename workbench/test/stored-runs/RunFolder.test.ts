@@ -111,4 +111,27 @@ layer(NodeServices.layer)("the store", (it) => {
       })
     )
   )
+
+  it.effect.each(["history.jsonl", "history.txt", "messages.jsonl"])(
+    "leaves no part of %s if it is interrupted while it writes that file",
+    (name) =>
+      inTemporaryDirectory(
+        Effect.fnUntraced(function* (folder) {
+          const fs = yield* FileSystem.FileSystem
+          /** The files that a killed process would leave. */
+          let meanwhile: ReadonlyArray<string> = []
+          const open: typeof fs.open = Effect.fnUntraced(function* (file, options) {
+            const handle = yield* fs.open(file, options)
+            meanwhile = yield* fs.readDirectory(folder)
+            return file.includes(name) ? yield* Effect.interrupt : handle
+          })
+          yield* RunFolder.writeRecord(folder, record).pipe(
+            Effect.provideService(FileSystem.FileSystem, { ...fs, open }),
+            Effect.exit
+          )
+          assert.notInclude(meanwhile, name)
+          assert.notInclude((yield* fs.readDirectory(folder)).join(), name)
+        })
+      )
+  )
 })

@@ -1,7 +1,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { afterEach, assert, layer, vi } from "@effect/vitest"
 import { Effect } from "effect"
-import { existsSync, globSync, readFileSync } from "node:fs"
+import { existsSync, globSync, readFileSync, rmSync } from "node:fs"
 import * as Defects from "../../../data/Defects.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
 import { invoke, invokeSearch } from "../../support/cli/Invocation.ts"
@@ -45,6 +45,13 @@ layer(NodeServices.layer, { excludeTestServices: true })("a defect of the workbe
       assert.match(checked.stdout, /\blost\b/)
       assert.include(checked.stderr, "was interrupted before its verdict")
       assert.match((yield* invoke(["pinpoint", `${out}/latest`])).stderr, /before its verdict: repeat it/)
+
+      globSync(`${folder}/history.*`).forEach((file) => rmSync(file))
+      assert.deepStrictEqual(yield* invoke(["check", folder]), {
+        code: 2,
+        stdout: "",
+        stderr: `glomers: ${folder} was interrupted before its history was stored\n`
+      })
     })
   )
 

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process"
-import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { delimiter, dirname, join } from "node:path"
 import { assert, describe, layer } from "@effect/vitest"
 import { Effect } from "effect"
@@ -83,6 +83,25 @@ describe.skipIf(!hasLockStep)("with a program in lock step", () => {
         const replayed = yield* glomers("replay", latest)
         assert.match(replayed.stderr, /^glomers: the stored run did not repeat\./)
         assert.match(replayed.stderr, /stored run: .*"msg_id":1\}\n +this run: .*"msg_id":7\}\n$/)
+      })
+    )
+
+    it.effect("the replay of an interrupted run is compared only with the messages that were stored", () =>
+      Effect.gen(function* () {
+        const { glomers, latest } = inStore("interrupted")
+        yield* glomers("test", "3a", "--bin", fixture("broadcast.py"), "--time-limit", "1", "--simulated")
+        const [results, messages] = [join(latest, "results.json"), join(latest, "messages.jsonl")]
+        const report = JSON.parse(readFileSync(results, "utf8"))
+        writeFileSync(results, JSON.stringify({ ...report, valid: false, results: { "valid?": "unknown" } }))
+        const replay = inStore("replayed").glomers("replay", latest)
+        const beginning = readFileSync(messages, "utf8").split("\n").slice(0, 4).join("\n")
+
+        writeFileSync(messages, beginning.replace("init_ok", "other"))
+        assert.include((yield* replay).stderr, "the stored run did not repeat")
+        writeFileSync(messages, beginning)
+        assert.deepInclude(yield* replay, { code: 0, stderr: "" })
+        rmSync(messages)
+        assert.deepInclude(yield* replay, { code: 0, stderr: "" })
       })
     )
 
