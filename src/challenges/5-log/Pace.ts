@@ -6,7 +6,7 @@
  */
 
 export interface Pace {
-  /** The maximum number of characters in the records of the next reply. A longer record travels alone. */
+  /** The number of characters at which the next reply ends. Its last record may reach beyond them. */
   readonly room: number
   /** The duration of the fastest recent poll. */
   readonly fastestMillis: number

@@ -37,11 +37,11 @@ describe("a consumer that is far behind in a peer's shard", () => {
       })
   )
 
-  it.effect.each([5, 400])("gets twice as many records with each poll on a fast link of %i ms", (latency) =>
+  it.effect.each([5, 400])("gets at least twice as many records with each poll on a fast link of %i ms", (latency) =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { latency })
-      yield* atRate(31, 0, () => send(cluster, "n0", 10_000))
-      assert.deepStrictEqual(yield* withTime(consume(cluster, 31)), [1, 2, 4, 8, 16])
+      yield* atRate(41, 0, () => send(cluster, "n0", 10_000))
+      assert.deepStrictEqual(yield* withTime(consume(cluster, 41)), [2, 5, 11, 23])
     })
   )
 
@@ -53,7 +53,7 @@ describe("a consumer that is far behind in a peer's shard", () => {
       yield* cluster.lose(({ body }) => body.type === "poll_own_ok")
       assert.include(yield* cluster.ask("n1", { type: "poll", offsets: { [key]: 0 } }), { code: 0 })
       yield* cluster.heal
-      assert.deepStrictEqual(yield* withTime(consume(cluster, 7)), [1, 2, 4])
+      assert.deepStrictEqual(yield* withTime(consume(cluster, 7)), [2, 5])
     })
   )
 })

@@ -40,6 +40,20 @@ describe("the reply to a poll", () => {
     assert.deepStrictEqual(counts([0, 0, ...Array.replicate(600, 8)]), Array.replicate(512, 8))
   })
 
+  it("ends with the record that fills its room, so a long record does not wait for its log to come first", () => {
+    const logs: Poll.Records = { a: records(2), b: records(2), long: records(3, "m".repeat(2_000)) }
+    for (const offset of Array.range(0, 20)) {
+      const reply = Poll.select(
+        defaultLimits,
+        { a: offset, b: 0, long: 0 },
+        (key, max) => logs[key]!.slice(0, max),
+        1_000
+      )
+      assert.lengthOf(reply["long"] ?? [], 1)
+      assert.strictEqual(Object.keys(reply).at(-1), "long")
+    }
+  })
+
   it("ends early if the records are long, but has at least one record", () => {
     assert.deepStrictEqual(countOfLength(1_000_000), { k: 2 })
     assert.deepStrictEqual(countOfLength(5_000_000), { k: 1 })
