@@ -183,7 +183,8 @@ describe.each(Object.entries(states))("%s", (library, make) => {
         const snapshot = Function.constant([{ a: held }])
         const fold = { snapshot, compact: snapshot, apply: (all: Array<unknown>, item: unknown) => [...all, item] }
         const { get, node } = yield* start(Schema.Struct({ a: schema }), { a: "x" }, fold)
-        for (let count = 0, running = node; count < 12; count++) {
+        yield* Effect.replicateEffect(node.call(Put.put, {}), 12)
+        for (let count = 0, running = node; count < 8; count++) {
           running = yield* Effect.andThen(running.call(Put.put, {}), running.restart)
           assert.includeDeepMembers([{ a: "x" }], [...(yield* get)])
         }

@@ -6,6 +6,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Exit, Result, Schema, SchemaGetter } from "effect"
 import * as JsonCodec from "../../src/protocol/JsonCodec.ts"
 import * as FoldCodec from "../../src/services/shared/FoldCodec.ts"
+import { isParsable } from "../support/protocol/parsable.ts"
 import { shown } from "../support/protocol/shown.ts"
 
 type AnySchema = Schema.Codec<any, any>
@@ -102,7 +103,7 @@ const faultOf = (schema: AnySchema, value: unknown, expected: ReadonlyArray<stri
 const valuesOf = (schema: AnySchema, name: string) => {
   const options = { count: 8, size: 4, seed: `${process.env["PROPERTY_SEED"] ?? "1"} ${name}` }
   const exit = Effect.runSyncExit(Effect.suspend(() => Arbitrary.sampleEffect(Arbitrary.schema(schema), options)))
-  return Exit.isSuccess(exit) ? exit.value : []
+  return Exit.isSuccess(exit) ? exit.value.filter(isParsable) : []
 }
 
 describe("a fold returns the values of every schema of Effect unchanged, or as a request does:", () => {

@@ -6,7 +6,12 @@ import { Arbitrary, Schema } from "effect"
  * both parse as `{"\\":0}`.
  */
 export const parsable = <A>(arbitrary: Arbitrary.Arbitrary<A>): Arbitrary.Arbitrary<A> =>
-  Arbitrary.filter(arbitrary, (value) => !keysOf(JSON.stringify(value)).some((key) => key.includes("\\")))
+  Arbitrary.filter(arbitrary, isParsable)
+
+export const isParsable = (value: unknown): boolean => {
+  const text = JSON.stringify(value, (_, part) => (typeof part === "bigint" ? 0 : part))
+  return !keysOf(text).some((key) => key.includes("\\"))
+}
 
 /** The keys in a JSON text, quoted and escaped. */
 const keysOf = (text: string): ReadonlyArray<string> =>
