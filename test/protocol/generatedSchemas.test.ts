@@ -19,11 +19,11 @@ const forAll = (check: (generated: Generated, value: unknown, label: string, oth
   }
 }
 
-/** Makes a value that JSON lacks equal to its stand-in. */
-const asStandIn = (part: unknown) =>
+/** Makes a value that JSON lacks equal to its substitute. */
+const asSubstitute = (part: unknown) =>
   typeof part === "number" && !Number.isFinite(part) ? String(part) : (part ?? undefined)
 
-/** Whether a union has a member for any JSON, which takes a stand-in literally together with the value around it. */
+/** Whether a union has a member for any JSON, which takes a substitute literally together with the value around it. */
 const mayBeTakenAsJson = (name: string, json: unknown) =>
   /\bUnion\(.*\b(Json|Any|Unknown)\b/.test(name) && /null|NaN|Infinity/.test(JSON.stringify(json))
 
@@ -97,7 +97,7 @@ describe("JsonCodec, with generated schemas and values", () => {
   )
 
   it(
-    "reads what 0.9.0 wrote, except for a stand-in that a union can take literally",
+    "reads what 0.9.0 wrote, except for a substitute that a union can take literally",
     forAll(({ name, schema }, field, label, other) => {
       const [whole, value] = [Schema.Struct({ field: schema, extra: other.schema }), { field, extra: other.value() }]
       // 0.9.0 could not start with a generic recursive schema.
@@ -105,7 +105,7 @@ describe("JsonCodec, with generated schemas and values", () => {
         ? []
         : Option.toArray(writtenBy(codecOf090(whole), value))) {
         const read = Result.getOrThrow(JsonCodec.of(whole).read(json))
-        const leaf = /Union|UndefinedOr|NullOr|optional/.test(name + other.name) ? asStandIn : undefined
+        const leaf = /Union|UndefinedOr|NullOr|optional/.test(name + other.name) ? asSubstitute : undefined
         for (const [key, of] of [
           ["field", name],
           ["extra", other.name]

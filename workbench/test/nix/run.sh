@@ -55,7 +55,7 @@ for program in "$kit"/bin/* "$node"; do
 done
 ln -s bash "$kit/bin/sh"
 
-# The stand-in for nixpkgs, told where this machine's programs are.
+# The stub of nixpkgs, told where this machine's programs are.
 cp -r workbench/test/nix/nixpkgs "$home/nixpkgs"
 # A build gets the certificates that this machine trusts only through `cacert`, as under Nix's daemon.
 "$node" -p 'tls.getCACertificates().join("\n")' >"$kit/certificates.pem"
@@ -123,7 +123,7 @@ done
 # What is run leaves its results in the folder that it is run in.
 cd "$home"
 
-# The stand-in reports these latencies, so the limits of 3e do not depend on the speed of this machine.
+# The stub reports these latencies, so the limits of 3e do not depend on the speed of this machine.
 export FAKE_MAELSTROM_LATENCIES=200,400
 
 for command in "workbench -- 1" "challenge-4" "challenge-4 -- --rate 10 --time-limit 1" "challenge-3e" "challenge-6"; do
