@@ -94,10 +94,10 @@ export class RepeatedTest {
     const makeRun = Effect.map(orderOf(seed), (order) => new SearchRun(task, this.#scheduler, order, quietMillis))
     const isAlone = (): boolean => this.#began !== undefined
     if (seed === undefined) {
-      return hangs ? new Search(task, makeRun, (again) => explainHang({ again, isAlone }), []) : undefined
+      return hangs ? new Search(task, makeRun, ({ again }) => explainHang({ again, isAlone }), []) : undefined
     }
     const command = `To run it again: ${FailedTest.command(seed, { task }, configFlags())}`
-    return new Search(task, makeRun, (again) => explainSeed({ again, isAlone }, hangs, command), [command])
+    return new Search(task, makeRun, (runs) => explainSeed({ ...runs, isAlone }, hangs, command), [command])
   }
 }
 
@@ -109,7 +109,7 @@ const maxQuietMillis = 1000
 const orderOf = (seed: string | undefined): Effect.Effect<FiberOrder.FiberOrder | undefined> =>
   seed === undefined ? Effect.undefined : FiberOrder.make("random", (name) => Seeds.random(seed, name))
 
-type Test = Pick<Switches.Test, "again" | "isAlone">
+type Test = Pick<Switches.Test, "again" | "hookMillis" | "isAlone">
 
 const explainHang = (test: Test): Effect.Effect<ReadonlyArray<string>> =>
   Effect.map(Switches.whereItHangs(test), (found) =>

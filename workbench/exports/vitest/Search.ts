@@ -9,7 +9,7 @@ import * as FailedTest from "./FailedTest.ts"
 import type { SearchRun } from "./SearchRun.ts"
 import type * as Switches from "./Switches.ts"
 
-type Again = Switches.Test["again"]
+type Runs = Pick<Switches.Test, "again" | "hookMillis">
 
 export class Search {
   /** The latest run that Vitest has begun. */
@@ -24,15 +24,18 @@ export class Search {
   constructor(
     task: RunnerTestCase,
     makeRun: Effect.Effect<SearchRun>,
-    explain: (again: Again) => Effect.Effect<ReadonlyArray<string>>,
+    explain: (runs: Runs) => Effect.Effect<ReadonlyArray<string>>,
     fallback: ReadonlyArray<string>
   ) {
     this.#task = task
     this.#original = { result: task.result!, retry: task.retry }
     const giveUpAtObstacle = Effect.suspend(() => (this.run?.obstacle === undefined ? Effect.void : Effect.interrupt))
-    const again: Again = Effect.gen({ self: this }, function* () {
+    let hookMillis = 0
+    const stop = (run: SearchRun): Effect.Effect<void> =>
+      Effect.promise(() => run.stop().then(() => void (hookMillis += run.hookMillis)))
+    const again: Runs["again"] = Effect.gen({ self: this }, function* () {
       yield* giveUpAtObstacle
-      const run = yield* Effect.acquireRelease(makeRun, (made) => Effect.promise(() => made.stop()))
+      const run = yield* Effect.acquireRelease(makeRun, stop)
       this.#next.resolve(run)
       return yield* Effect.tap(
         Effect.promise(() => run.outcome),
@@ -44,7 +47,7 @@ export class Search {
       this.#next.resolve(undefined)
     }
     void DefaultScheduler.runOutside(
-      Effect.matchCause(explain(again), {
+      Effect.matchCause(explain({ again, hookMillis: () => hookMillis }), {
         onSuccess: end,
         onFailure: (cause) => end([this.run?.obstacle ?? Cause.pretty(cause), ...fallback])
       })

@@ -8,6 +8,7 @@ import type { FiberOrder } from "../../world/time/FiberOrder.ts"
 import type { DefaultScheduler } from "./DefaultScheduler.ts"
 import * as FailedTest from "./FailedTest.ts"
 import * as PendingWork from "./PendingWork.ts"
+import { realMillis } from "./RealWork.ts"
 
 /** How long the teardown of a stopped run waits for the run's real timers and I/O. */
 const maxWaitMillis = 5000
@@ -22,6 +23,8 @@ export class SearchRun {
   readonly order: FiberOrder | undefined
   /** Says why the search must end after this run. */
   obstacle: string | undefined
+  /** The time of the set-up and the teardown, once both have ended. */
+  hookMillis = 0
   readonly #task: RunnerTestCase
   readonly #scheduler: DefaultScheduler
   readonly #quietMillis: number
@@ -29,6 +32,8 @@ export class SearchRun {
   readonly #outcome = Promise.withResolvers<string | undefined>()
   readonly #tornDown = Promise.withResolvers<void>()
   readonly #timers: Array<NodeJS.Timeout> = []
+  /** When the set-up or the teardown began. */
+  #hooksBeganAt = 0
   #work: PendingWork.PendingWork | undefined
   /** Defined once the test's function has ended or was stopped. The teardown waits for this promise. */
   #settled: Promise<void> | undefined
@@ -52,8 +57,10 @@ export class SearchRun {
     // Vitest 5.0 listens only to the test's first signal, which stays aborted after a timeout.
     this.#controller.signal.addEventListener("abort", () => own.dispatchEvent(new Event("abort")))
     Object.assign(context, { signal: this.#controller.signal })
+    this.#hooksBeganAt = realMillis()
     await runTest()
     await this.beforeTeardown()
+    this.hookMillis += realMillis() - this.#hooksBeganAt
     Object.assign(context, { signal: own })
     const result = this.#task.result!
     if (Reflect.get(result, "pending") === true || result.state === "skip") {
@@ -69,6 +76,7 @@ export class SearchRun {
 
   /** Starts to watch for a hang, once the test is set up. */
   begin(): void {
+    this.hookMillis = realMillis() - this.#hooksBeganAt
     const reportHang = (): void => this.#outcome.resolve(FailedTest.hang)
     let { operations } = this.#scheduler
     const check = (): void => {
@@ -100,6 +108,7 @@ export class SearchRun {
 
   /** An aborted test needs its set-up for its finalizers. If it ignores its signal, it may even continue. */
   async #settle(): Promise<void> {
+    this.#hooksBeganAt = realMillis()
     this.#timers.forEach(clearTimeout)
     if (this.#controller.signal.aborted && (await this.#work?.endsWithin(maxWaitMillis)) === false) {
       this.obstacle = obstacles.work

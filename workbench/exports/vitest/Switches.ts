@@ -12,6 +12,8 @@ export interface Test {
   readonly failure: string | undefined
   /** Repeats the test with its seed, and returns the name of its failure. Closing the scope ends its fibers. */
   readonly again: Effect.Effect<string | undefined, never, Scope.Scope>
+  /** The time that the runs of `again` have spent in their set-up and teardown so far. */
+  readonly hookMillis?: () => number
   /** Whether an earlier run without switches has passed. */
   readonly hasPassed?: boolean
   /** Whether all fibers that run at present belong to the test. Otherwise its fibers inherit the context of `again`. */
@@ -20,8 +22,8 @@ export interface Test {
   readonly namesTimeouts?: boolean
 }
 
-/** How long the search may take, how many switches it explains, and how far it moves each. */
-const limits = { millis: 15_000, switches: 5, turns: 50, operations: 100 }
+/** How long the search may take without and with hooks, how many switches it explains, and how far it moves each. */
+const limits = { millis: 15_000, millisWithHooks: 120_000, switches: 5, turns: 50, operations: 100 }
 
 /** The line that follows if a seed does not repeat its failure. */
 export const outlivingState =
@@ -38,10 +40,12 @@ const failsByNow = [
 export const explain = Effect.fnUntraced(function* (test: Test) {
   const outcomeWith = (search: (typeof Search)["Service"]) =>
     Effect.scoped(Effect.provideService(test.again, Search, search))
-  const endMillis = (yield* Clock.currentTimeMillis) + limits.millis
+  const beganAt = yield* Clock.currentTimeMillis
+  const isOver = (now: number): boolean =>
+    now - beganAt > Math.min(limits.millis + (test.hookMillis?.() ?? 0), limits.millisWithHooks)
   const fails = (switches: ReadonlyArray<Switch>) =>
     Effect.flatMap(Clock.currentTimeMillis, (now) =>
-      now > endMillis ? Effect.succeed(false) : Effect.map(outcomeWith({ switches }), (name) => name === test.failure)
+      isOver(now) ? Effect.succeed(false) : Effect.map(outcomeWith({ switches }), (name) => name === test.failure)
     )
   const unswitched = test.mode === "random" ? yield* outcomeWith({ switches: [] }) : test.failure
   if (unswitched === test.failure) {
