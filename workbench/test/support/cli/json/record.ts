@@ -21,7 +21,8 @@ const releases = [
   "382e81cf",
   "b6e1159b",
   "de71d8da",
-  "a079e524"
+  "a079e524",
+  "ab14b9c6"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
