@@ -25,17 +25,33 @@ interface Outcome {
   /** The seconds in which the spare capacity of a link carries the missing data. */
   readonly carrySeconds: number
   readonly problems: ReadonlyArray<string>
+  /** Whether a replicating node has asked a peer for its whole state. */
+  readonly hasFetchedSnapshot: boolean
 }
 
-/** Runs a cell. A `slowdown` above 1 makes the links slower than the rule assumes, to show that the checks can fail. */
-export const run = Effect.fnUntraced(function* (cell: Cell, seed: string, slowdown = 1) {
+interface Options {
+  /** A value above 1 makes the links slower than the rule assumes, to show that the checks can fail. */
+  readonly slowdown?: number
+  /** Whether the missing data are the whole state, and not only the writes during the fault. */
+  readonly missesAll?: boolean
+}
+
+/** Runs a cell. */
+export const run = Effect.fnUntraced(function* (cell: Cell, seed: string, options: Options = {}) {
+  const { missesAll = alwaysMissesAll(cell), slowdown = 1 } = options
+  const missingSeconds = cell.faultSeconds + (missesAll ? cell.secondsBefore : 0)
   const steady = yield* Cluster.run(cell, seed, Infinity, measure)
   const linkSpeed = Math.max(2 * steady.linkLoad, minLinkSpeed)
-  const carrySeconds = (missingSeconds(cell) * steady.writeLoad) / (linkSpeed - steady.linkLoad)
-  const problems = yield* Cluster.run(cell, seed, linkSpeed / slowdown, (cluster) =>
-    recover(cell, cluster, steady, carrySeconds)
-  )
-  return { linkSpeed, carrySeconds, problems } satisfies Outcome
+  const carrySeconds = (missingSeconds * steady.writeLoad) / (linkSpeed - steady.linkLoad)
+  let hasFetchedSnapshot = false
+  const problems = yield* Cluster.run(cell, seed, linkSpeed / slowdown, (cluster) => {
+    // Only short messages are parsed, which includes the request for a part of a snapshot.
+    cluster.network.observer = ({ message, size }) => {
+      hasFetchedSnapshot ||= size < 200 && message.body.type.startsWith("snapshot of ")
+    }
+    return recover(cell, cluster, steady, carrySeconds)
+  })
+  return { linkSpeed, carrySeconds, problems, hasFetchedSnapshot } satisfies Outcome
 })
 
 interface Steady {
@@ -71,14 +87,9 @@ const measure = Effect.fnUntraced(function* ({ load, network, seconds }: Cluster
   } satisfies Steady
 })
 
-/**
- * The missing data, in seconds of the ordinary load. A node without a disk lacks all data. So does a node of 5b that
- * stands in for an owner.
- */
-const missingSeconds = ({ fault, faultSeconds, secondsBefore, subject }: Cell): number =>
+/** A node without a disk lacks all data. So does a node of 5b that stands in for an owner. */
+const alwaysMissesAll = ({ fault, subject }: Cell): boolean =>
   fault === "restart without a disk" || (fault === "cut" && subject.strategy.needs.read.includes("the store"))
-    ? secondsBefore + faultSeconds
-    : faultSeconds
 
 const recover = Effect.fnUntraced(function* (cell: Cell, cluster: Cluster.Cluster, steady: Steady, carry: number) {
   const { failures, load, until, witness } = cluster
