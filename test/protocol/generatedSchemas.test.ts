@@ -56,7 +56,7 @@ describe("JsonCodec, with generated schemas and values", () => {
       const codec = JsonCodec.of(schema)
       for (const { json, value } of Option.toArray(Result.getSuccess(codec.write(original)))) {
         assert.deepStrictEqual(readNow(schema, throughText(json)), Result.succeed(shown(value)), label)
-        // Another member of a union without tags may not know all fields. A strict fold refuses such a write.
+        // Another member of a union without tags may not know all fields. The next test limits such changes.
         if (shown(value) === shown(original)) {
           assert.deepStrictEqual(codec.unknownFields(throughText(json), value), [], label)
         }
