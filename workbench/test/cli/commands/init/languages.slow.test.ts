@@ -94,6 +94,16 @@ describeProgram("a node of glomers init", (it) => {
     )
   }
 
+  it.effect("in js has its own test, which shows no broken pipe if the node keeps sending", () =>
+    Effect.gen(function* () {
+      // The node's next message races with the end of the test, so one run could miss the error.
+      for (const { code, output } of yield* Effect.replicateEffect(runOwnTest("js", yield* built("js"), "gossip"), 8)) {
+        assert.strictEqual(code, 0, output)
+        assert.notInclude(output, "EPIPE")
+      }
+    })
+  )
+
   it.effect.skipIf(go === undefined)("in Go has no data race, if the race detector is available", ({ skip }) =>
     Effect.gen(function* () {
       const folder = yield* built("go")

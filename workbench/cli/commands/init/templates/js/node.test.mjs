@@ -7,7 +7,7 @@ import { test } from "node:test"
 const talk = async (...bodies) => {
   const requests = [{ type: "init", node_id: "n0", node_ids: ["n0"] }, ...bodies]
   const node = spawn(process.execPath, ["node.mjs"], { stdio: ["pipe", "pipe", "inherit"] })
-  // The loop below closes stdout when it returns or throws.
+  // If the loop below throws, it closes stdout, and the node must end too.
   node.stdout.on("close", () => node.kill())
   const send = (src, body) => node.stdin.write(`${JSON.stringify({ src, dest: "n0", body })}\n`)
   const replies = []
@@ -19,6 +19,7 @@ const talk = async (...bodies) => {
     for (const { body, dest } of lines.map((line) => JSON.parse(line))) {
       if ("in_reply_to" in body) {
         if (replies.push(body) === requests.length) {
+          node.kill()
           return replies
         }
         send("c1", { ...requests[replies.length], msg_id: replies.length })

@@ -64,6 +64,8 @@ const handlers = {
       if (node.id === "n0") await node.call("seq-kv", { type: "write", key: "k", value: 0 })
       const action = process.env.INIT_ACTION
       if (action === "call") await Promise.all(Array.from({ length: 50 }, () => node.call("seq-kv", { type: "read" })))
+      const gossip = () => { node.send("n1", { type: "gossip" }); setImmediate(gossip) }
+      if (action === "gossip") gossip()
       if (action === "print") await new Promise(() => console.log("stray"))
       if (action === "throw") throw new Error(action + " was planted")
       if (node.id === "n3") await node.call("n2", { type: "ask" })
