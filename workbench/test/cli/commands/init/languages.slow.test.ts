@@ -104,6 +104,15 @@ describeProgram("a node of glomers init", (it) => {
     })
   )
 
+  it.effect("in js has its own test, which lets the node clean up after SIGTERM", () =>
+    Effect.gen(function* () {
+      // Two signals in quick succession can arrive as one, so one run could miss a second signal.
+      for (const { output } of yield* Effect.replicateEffect(runOwnTest("js", yield* built("js"), "linger"), 4)) {
+        assert.include(output, "cleaned up")
+      }
+    })
+  )
+
   it.effect.skipIf(go === undefined)("in Go has no data race, if the race detector is available", ({ skip }) =>
     Effect.gen(function* () {
       const folder = yield* built("go")

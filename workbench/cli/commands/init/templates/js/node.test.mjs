@@ -8,7 +8,7 @@ const talk = async (...bodies) => {
   const requests = [{ type: "init", node_id: "n0", node_ids: ["n0"] }, ...bodies]
   const node = spawn(process.execPath, ["node.mjs"], { stdio: ["pipe", "pipe", "inherit"] })
   // If the loop below throws, it closes stdout, and the node must end too.
-  node.stdout.on("close", () => node.kill())
+  node.stdout.on("close", () => node.killed || node.kill())
   const send = (src, body) => node.stdin.write(`${JSON.stringify({ src, dest: "n0", body })}\n`)
   const replies = []
   let unfinished = ""

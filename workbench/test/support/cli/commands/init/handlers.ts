@@ -66,6 +66,7 @@ const handlers = {
       if (action === "call") await Promise.all(Array.from({ length: 50 }, () => node.call("seq-kv", { type: "read" })))
       const gossip = () => { node.send("n1", { type: "gossip" }); setImmediate(gossip) }
       if (action === "gossip") gossip()
+      if (action === "linger") process.once("SIGTERM", () => setTimeout(() => { console.error("cleaned up"); process.exit() }, 100))
       if (action === "print") await new Promise(() => console.log("stray"))
       if (action === "throw") throw new Error(action + " was planted")
       if (node.id === "n3") await node.call("n2", { type: "ask" })

@@ -7,8 +7,8 @@ import { goEnvironment } from "../../../../../testbed/Toolchains.ts"
 
 interface Case {
   readonly behaviour: string
-  /** The value of the variable `INIT_ACTION`. Only the handler in JavaScript knows `gossip`. */
-  readonly action: "call" | "gossip" | "print" | "throw"
+  /** The value of the variable `INIT_ACTION`. Only the handler in JavaScript knows `gossip` and `linger`. */
+  readonly action: "call" | "gossip" | "linger" | "print" | "throw"
   readonly verify: (
     ending: { readonly code: number; readonly output: string },
     language: keyof typeof languages
