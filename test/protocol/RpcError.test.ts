@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Schema } from "effect"
+import { readFileSync } from "node:fs"
 import { CustomError, ErrorBody, fromBody, RpcError, toBody } from "../../src/protocol/RpcError.ts"
 import { parsable } from "../support/protocol/parsable.ts"
 
@@ -103,5 +104,13 @@ describe("RpcError", () => {
     for (const body of [{ type: "echo_ok", code: 1 }, { type: "error" }, { type: "error", code: "1" }, null]) {
       assert.isFalse(Schema.is(ErrorBody)(body), JSON.stringify(body))
     }
+  })
+})
+
+describe("the comment that an editor shows", () => {
+  const source = readFileSync(new URL("../../src/protocol/RpcError.ts", import.meta.url), "utf8")
+
+  it.each(table)("has the code %i of %s, and says whether that error is definite", (code, name, isDefinite) => {
+    assert.match(source, new RegExp(`Error ${code}, ${isDefinite ? "" : "in"}definite\\. .*\nexport class ${name} `))
   })
 })
