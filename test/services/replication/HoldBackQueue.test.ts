@@ -21,3 +21,20 @@ describe("an item whose cause is missing", () => {
     assert.deepStrictEqual(releasedAfterRetiring(6), [0, 0])
   })
 })
+
+describe("a queue that holds an item back", () => {
+  const ofCause = { node: n0, incarnation: 5 }
+  const other = { node: n0, incarnation: 4 }
+  const logs = [ofCause, other, { node: n1, incarnation: 1 }]
+  const awaited = (queue: HoldBackQueue.HoldBackQueue<{ after: ReadonlyArray<HoldBackQueue.Position> }>) =>
+    logs.filter((log) => HoldBackQueue.awaits(queue, log))
+
+  it("awaits only the log of the missing cause, until that log is retired", () => {
+    assert.deepStrictEqual(awaited(waiting), [ofCause])
+    assert.deepStrictEqual(awaited(HoldBackQueue.retire(waiting, ofCause)), [])
+  })
+
+  it("does not await the log of a cause that has arrived, even if that cause is held back too", () => {
+    assert.deepStrictEqual(awaited(HoldBackQueue.offer(waiting, { after: [[n0, 4, 1]] }, ofCause)), [other])
+  })
+})

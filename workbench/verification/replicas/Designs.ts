@@ -53,7 +53,7 @@ const inCausalOrder = CausalOrder.ordered<Values, Caused, number>({
   apply: (values, item) => add(values, item.values)
 })
 
-const causal: Design<CausalOrder.Causal<Values, Caused>, Caused> = {
+export const causal: Design<CausalOrder.Causal<Values, Caused>, Caused> = {
   subject: subjectOf("6c replicated"),
   order: "causal",
   fold: () => inCausalOrder,
