@@ -46,6 +46,8 @@ describe("Checkers", () => {
   })
 })
 
+const failing = (name: string, error: string): TinyEntry => [0, "fail", name, null, { error: [error, "no"] }]
+
 const checkStats = (...entries: ReadonlyArray<TinyEntry>) => Composite.checkStats(tinyHistory(...entries))
 
 const refusedBy = (error: string): TinyEntry => [0, "fail", "cas", null, { error: [error, ""] }]
@@ -150,6 +152,34 @@ describe("Stats", () => {
     assert.strictEqual(checkStats(refusedBy("temporarily-unavailable")).validity, "unknown")
     assert.isFalse(checkStats([0, "ok", "read"], [0, "ok", "read"], refusedBy("temporarily-unavailable")).validity)
     assert.isFalse(checkStats(...Array.from({ length: 30 }, () => values)).validity)
+  })
+
+  describe.each(["read", "cas"])("if many operations %s find no key", (f) => {
+    const missing = Array.from({ length: 40 }, () => failing(f, "key-does-not-exist"))
+    const lost: TinyEntry = [0, "info", "write"]
+    const partition: ReadonlyArray<TinyEntry> = [
+      ["nemesis", "info", "start-partition", "majority"],
+      ["nemesis", "info", "start-partition", ["isolated", { n0: ["n1"], n1: ["n0"] }]]
+    ]
+
+    it("returns unknown and reports only the writes, if a fault excuses each of them", () => {
+      const { anomalies, validity } = checkStats(...missing, ...partition, lost)
+      assert.strictEqual(validity, "unknown")
+      assert.lengthOf(anomalies, 1)
+      assert.include(anomalies[0]!.message, "No write operation succeeded")
+    })
+
+    it.each<readonly [string, ReadonlyArray<TinyEntry>]>([
+      ["a write has succeeded", [...partition, lost, [0, "ok", "write"]]],
+      ["a write has failed without a fault", [lost, ...partition, lost]],
+      ["a write has found no key either", [failing("write", "key-does-not-exist")]],
+      ["no write was tried", partition],
+      ["another one is not supported", [...partition, lost, failing(f, "not-supported")]],
+      ["another one is refused without a fault", [failing(f, "temporarily-unavailable"), ...partition, lost]],
+      ["as many get no reply without a fault", [...missing.map((): TinyEntry => [0, "info", f]), ...partition, lost]]
+    ])("is invalid if %s", (_, entries) => {
+      assert.isFalse(checkStats(...missing, ...entries).validity)
+    })
   })
 
   it("accepts operations that can never succeed, such as a crash", () => {
