@@ -46,7 +46,7 @@ describe("Checkers", () => {
   })
 })
 
-const failing = (name: string, error: string): TinyEntry => [0, "fail", name, null, { error: [error, "no"] }]
+const refusalOf = (name: string, error: string): TinyEntry => [0, "fail", name, null, { error: [error, "no"] }]
 
 const checkStats = (...entries: ReadonlyArray<TinyEntry>) => Composite.checkStats(tinyHistory(...entries))
 
@@ -155,7 +155,7 @@ describe("Stats", () => {
   })
 
   describe.each(["read", "cas"])("if many operations %s find no key", (f) => {
-    const missing = Array.from({ length: 40 }, () => failing(f, "key-does-not-exist"))
+    const missing = Array.from({ length: 40 }, () => refusalOf(f, "key-does-not-exist"))
     const lost: TinyEntry = [0, "info", "write"]
     const partition: ReadonlyArray<TinyEntry> = [
       ["nemesis", "info", "start-partition", "majority"],
@@ -172,10 +172,10 @@ describe("Stats", () => {
     it.each<readonly [string, ReadonlyArray<TinyEntry>]>([
       ["a write has succeeded", [...partition, lost, [0, "ok", "write"]]],
       ["a write has failed without a fault", [lost, ...partition, lost]],
-      ["a write has found no key either", [failing("write", "key-does-not-exist")]],
+      ["a write has found no key either", [refusalOf("write", "key-does-not-exist")]],
       ["no write was tried", partition],
-      ["another one is not supported", [...partition, lost, failing(f, "not-supported")]],
-      ["another one is refused without a fault", [failing(f, "temporarily-unavailable"), ...partition, lost]],
+      ["another one is not supported", [...partition, lost, refusalOf(f, "not-supported")]],
+      ["another one is refused without a fault", [refusalOf(f, "temporarily-unavailable"), ...partition, lost]],
       ["as many get no reply without a fault", [...missing.map((): TinyEntry => [0, "info", f]), ...partition, lost]]
     ])("is invalid if %s", (_, entries) => {
       assert.isFalse(checkStats(...missing, ...entries).validity)
