@@ -1,5 +1,6 @@
 # Runs the tests that depend on details of Effect and Vitest, which may change in any release: the order of fibers, the
-# codec of folds, and applications of Effect's cluster. The tests of Effect's own faults fail once Effect has fixed them.
+# clock of a test node, the codec of folds, and applications of Effect's cluster. The tests of Effect's own faults fail
+# once Effect has fixed them.
 name: newest effect
 
 on:
@@ -28,6 +29,7 @@ jobs:
           effect@latest @effect/platform-node@latest @effect/vitest@latest vitest@latest
       - run: >-
           npx vitest run --project unit --project exports --project slow --project workbench examples test/protocol
+          test/challenges/stepSize test/services/transport/makeClockPatient test/services/node/slips
           workbench/test/exports/vitest/runners
           workbench/test/exports/vitest/fibers workbench/test/exports/vitest/setup workbench/test/world/time/FiberRuntime
       - run: tools/testFibersOnOldest.sh
