@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Context, Effect, Fiber, Layer, Option, Result, Schedule, Schema } from "effect"
+import { Clock, Context, Effect, Exit, Fiber, Layer, Option, Result, Schedule, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import type { RpcError } from "../../../src/protocol/RpcError.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
@@ -10,6 +10,7 @@ import { fromStore, type Kv, LinKv } from "../../../src/services/kv/Kv.ts"
 import { Node } from "../../../src/services/Node.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import { counters, increment, sentOf } from "../../support/services/counters.ts"
+import { assertStoresOptionalFields } from "../../support/services/kv/assertStoresOptionalFields.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 import * as TestStore from "../../support/services/TestStore.ts"
 import type { TestPeer } from "../../../src/services/transport/Transport.ts"
@@ -265,6 +266,27 @@ describe("the schedule of an operation", () => {
       const failing = Effect.flip(hanging.collection(schemas).write("a", 1))
       const [error, at] = yield* withTime(Effect.zip(failing, Clock.currentTimeMillis))
       assert.deepStrictEqual([error._tag, at], ["Timeout", 200])
+    })
+  )
+})
+
+describe("a field that is undefined", () => {
+  const onNetwork = Effect.suspend(() => TestNode.services({ peers: { "lin-kv": TestStore.make().peer } })).pipe(
+    Effect.map(({ context }) => Context.get(context, LinKv))
+  )
+
+  it.effect("is left out in memory if it is optional", () =>
+    Effect.provide(LinKv.use(assertStoresOptionalFields), LinKv.layerMemory)
+  )
+
+  it.effect("is left out on the network if it is optional", () => Effect.flatMap(onNetwork, assertStoresOptionalFields))
+
+  it.effect("is refused on the network if the value could not be read without it", () =>
+    Effect.gen(function* () {
+      const value = Schema.Struct({ note: Schema.UndefinedOr(Schema.String) })
+      const notes = (yield* onNetwork).collection({ key: Schema.Int, value })
+      assert.isTrue(Exit.hasDies(yield* Effect.exit(notes.write(1, { note: undefined }))))
+      assert.deepStrictEqual(yield* notes.readOption(1), Option.none())
     })
   )
 })

@@ -12,6 +12,7 @@ import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { KeyValue, Timestamp } from "../../../src/protocol/Services.ts"
 import { fromStore } from "../../../src/services/kv/Kv.ts"
 import * as Policy from "../../../src/services/Policy.ts"
+import { assertStoresOptionalFields } from "../../../test/support/services/kv/assertStoresOptionalFields.ts"
 import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
 import * as NatsServer from "../../testbed/NatsServer.ts"
 import released from "../fixtures/released/clusters/de71d8da.json" with { type: "json" }
@@ -131,6 +132,14 @@ describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
         assert.strictEqual((yield* other.read("n")) as number, 30)
       }
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("store a value without its optional fields that are undefined", () =>
+    NatsStores.store(cluster, "lin-kv").pipe(
+      Effect.flatMap((store) => assertStoresOptionalFields(fromStore("lin-kv", store))),
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected)
+    )
   )
 
   it.live("can be cleared, and clearing creates no bucket", () =>
