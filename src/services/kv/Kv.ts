@@ -4,9 +4,10 @@
  * - {@link LinKv}: linearizable. Each operation takes effect at one instant between its request and its reply.
  * - {@link SeqKv}: sequentially consistent. All operations have one order, which respects the order of each client's
  *   requests. A client may read arbitrarily old values until it writes.
- * - {@link LwwKv}: replicas that are merged now and then. The last write of a key wins, others are lost.
+ * - {@link LwwKv}: the last write of a key wins, and other writes are lost. Each request goes to one of two replicas,
+ *   which Maelstrom 0.2.4 never merges, so a read can miss a write for ever.
  *
- * From Maelstrom's `doc/services.md`.
+ * From Maelstrom's `doc/services.md` and `service.clj`.
  */
 import { Context, Effect, Layer, type Tracer } from "effect"
 import * as Collection from "./Collection.ts"
@@ -52,8 +53,8 @@ export class SeqKv extends Context.Service<SeqKv, Kv>()("glomers/services/Kv/Seq
 }
 
 /**
- * The store in which the last writer wins, `lww-kv`: an acknowledged write may be lost to a concurrent one. Use it for
- * data that may be lost, or that has a single writer.
+ * The store in which the last writer wins, `lww-kv`: an acknowledged write may be lost to a concurrent one, and a
+ * read may miss any write. Use it for data that may be lost, or for values that never change.
  */
 export class LwwKv extends Context.Service<LwwKv, Kv>()("glomers/services/Kv/LwwKv") {
   /** Calls Maelstrom's service `lww-kv` over the node's network. */
