@@ -1,6 +1,7 @@
 /** A value that a node accepts survives the way to a peer or a store, onto the disk, and back. Any other is refused. */
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Schema } from "effect"
+import { TestClock } from "effect/testing"
 import { findStrategy } from "../../src/challenges/Challenge.ts"
 import { challenges } from "../../src/challenges/registry.ts"
 import { canonicalText, parseJson, Value } from "../../src/protocol/Json.ts"
@@ -9,7 +10,6 @@ import type { Body } from "../../src/protocol/Message.ts"
 import { anyJson } from "../support/protocol/parsable.ts"
 import { withoutRawJson } from "../support/protocol/withoutRawJson.ts"
 import { isError } from "../support/services/replies.ts"
-import { pass } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 
 const nested = (levels: number) => "[".repeat(levels) + "]".repeat(levels)
@@ -112,7 +112,7 @@ describe.each(challenges.filter(({ workload }) => !withoutValues.has(workload)))
         assert.sameMembers(values.map(canonical), [...expected(accepted.map(parseJson).map(canonical))])
       })
 
-      yield* pass("3 seconds")
+      yield* TestClock.adjust("3 seconds")
       for (const text of all) {
         const reply = yield* cluster.ask(first, write(text))
         if (accepted.includes(text)) {
@@ -121,14 +121,14 @@ describe.each(challenges.filter(({ workload }) => !withoutValues.has(workload)))
           isError(reply, 12, /Expected|^the request is nested deeper than 1000 levels$/)
         }
       }
-      yield* pass("3 seconds")
+      yield* TestClock.adjust("3 seconds")
       yield* readsAllAt(last)
 
       yield* Effect.forEach(cluster.nodeIds, cluster.crash)
       for (const id of cluster.nodeIds) {
         assert.strictEqual((yield* cluster.restart(id)).type, "init_ok")
       }
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       yield* Effect.forEach(cluster.nodeIds, readsAllAt)
     })
 

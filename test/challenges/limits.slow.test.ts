@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Fiber, Result } from "effect"
+import { TestClock } from "effect/testing"
 import * as perNode from "../../src/challenges/4-counter/perNode.ts"
 import * as sharedCas from "../../src/challenges/4-counter/other-authors/sharedCas.ts"
 import * as replicated from "../../src/challenges/5-log/alternatives/replicated.ts"
@@ -9,7 +10,7 @@ import { maxRequestLength } from "../../src/protocol/Limits.ts"
 import { encodeMessage } from "../../src/protocol/Line.ts"
 import { Counter, Kafka } from "../../src/protocol/WorkloadCalls.ts"
 import { isError } from "../support/services/replies.ts"
-import { pass, withTime } from "../support/services/settle.ts"
+import { withTime } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 import { key, strategies } from "../support/challenges/5-log/owners.ts"
 import { Json } from "../../src/protocol/Json.ts"
@@ -24,11 +25,11 @@ describe("while the store is silent", () => {
       yield* cluster.isolate("seq-kv")
       // The first addition is being written, and is no longer in the queue.
       yield* Effect.forkChild(add(1))
-      yield* pass("100 millis")
+      yield* TestClock.adjust("100 millis")
       const waiting = yield* Effect.forkChild(
         Effect.all(Array.replicate(add(1), defaultLimits.queuedRequests), { concurrency: "unbounded" })
       )
-      yield* pass("100 millis")
+      yield* TestClock.adjust("100 millis")
       isError(yield* add(1_000_000), 11, "already waiting")
 
       yield* cluster.heal
@@ -44,14 +45,14 @@ describe("while the store is silent", () => {
       const send = (id: string, msg: unknown) => cluster.node(id).ask({ type: "send", key, msg })
       // The first send is being written, and is no longer in the queue.
       yield* Effect.forkChild(send("n0", "first"))
-      yield* pass("100 millis")
+      yield* TestClock.adjust("100 millis")
       const waiting = yield* Effect.forkChild(
         Effect.all(
           Array.makeBy(defaultLimits.queuedRequests, (msg) => send("n0", msg)),
           { concurrency: "unbounded" }
         )
       )
-      yield* pass("100 millis")
+      yield* TestClock.adjust("100 millis")
       assert.deepInclude(yield* send("n0", "refused"), { code: 11 })
       yield* cluster.heal
       assert.isTrue((yield* withTime(Fiber.join(waiting))).every(({ type }) => type === "send_ok"))
@@ -69,7 +70,7 @@ describe("while the store is silent", () => {
       const offsets = Object.fromEntries(Array.makeBy(1_000 + 1, (index) => [`k${index}`, 0]))
       yield* cluster.isolate("lin-kv")
       const reply = yield* Effect.forkChild(cluster.node("n0").ask({ type, offsets }))
-      yield* pass(0)
+      yield* TestClock.adjust(0)
       assert.strictEqual(cluster.sent.length, 1_000)
       yield* cluster.heal
       assert.strictEqual((yield* withTime(Fiber.join(reply))).type, `${type}_ok`)
@@ -86,7 +87,7 @@ describe("a counter in one shared key", () => {
       const waiting = yield* Effect.forkChild(
         Effect.all(Array.replicate(add(1), defaultLimits.queuedRequests), { concurrency: "unbounded" })
       )
-      yield* pass("100 millis")
+      yield* TestClock.adjust("100 millis")
       isError(yield* withTime(add(1_000_000), "100 millis"), 11, "already waiting")
       // Only a silent store makes a node refuse the additions of its peers too.
       const reply = yield* cluster.ask("n0", { type: "count", delta: 1 })
@@ -125,7 +126,7 @@ describe("the owner of a replicated log", () => {
   it.effect("acknowledges 10,000 records that no peer has, refuses the next, and skips them all after a crash", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(replicated.layer)
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* cluster.cut("n0", "n1")
       const sends = Array.makeBy(10_000, (msg) => cluster.node("n0").call(Kafka.send, { key, msg }))
       assert.deepStrictEqual((yield* withTime(Effect.all(sends, { concurrency: 100 }))).at(-1), { offset: 9_999 })
@@ -150,7 +151,7 @@ describe.each(strategies)("the owner of a log: $name", ({ forward, layer }) => {
           Effect.forEach(sends, (msg) => cluster.node("n0").ask(forward(msg)), { concurrency: "unbounded" })
         )
         assert.strictEqual(replies.at(-1)?.type, "forward_send_ok")
-        yield* pass("1 second")
+        yield* TestClock.adjust("1 second")
       }
       assert.strictEqual((yield* cluster.ask("n0", forward("once"))).offset, 0)
       assert.strictEqual((yield* cluster.ask("n0", forward("one more"))).offset, 10_001)

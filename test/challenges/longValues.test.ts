@@ -1,10 +1,11 @@
 /** Journals are bounded by size as well as by count. Small limits take the place of gigabytes here. */
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import { find } from "../../src/challenges/registry.ts"
 import { makeLimits, NodeLimits, type Sizes } from "../../src/services/shared/NodeLimits.ts"
 import { isError } from "../support/services/replies.ts"
-import { settle, withTime } from "../support/services/settle.ts"
+import { withTime } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 
 const registers = {
@@ -73,11 +74,11 @@ describe.each([
       yield* cluster.ask("n0", write(0, "first"))
       cluster.disk("n0").letSyncs("hang")
       for (const key of Array.range(1, 5)) {
-        yield* Effect.andThen(Effect.forkChild(cluster.node("n0").ask(write(key, long(key)))), settle)
+        yield* Effect.andThen(Effect.forkChild(cluster.node("n0").ask(write(key, long(key)))), TestClock.adjust(0))
       }
       isError(yield* cluster.ask("n0", write(6, long(6))), 11, /already waiting/)
       cluster.disk("n0").letSyncs("succeed")
-      yield* settle
+      yield* TestClock.adjust(0)
       assert.strictEqual((yield* cluster.ask("n0", write(6, long(6)))).type, "txn_ok")
     })
   )

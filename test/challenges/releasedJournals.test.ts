@@ -8,7 +8,6 @@ import * as inMemory from "../../src/challenges/5-log/inMemory.ts"
 import * as leaderless from "../../src/challenges/5-log/leaderless.ts"
 import { Counter, Kafka } from "../../src/protocol/WorkloadCalls.ts"
 import type { NodeLayer } from "../../src/services/node/NodeProgram.ts"
-import { pass } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 
 /** A cluster that starts with the journals in a folder of `journals`. */
@@ -20,7 +19,7 @@ const startWith = Effect.fnUntraced(function* (layer: NodeLayer, folder: string,
     cluster.disk(id).write(file, readFileSync(`${import.meta.dirname}/journals/${folder}/${id}/${file}`))
     assert.strictEqual((yield* cluster.restart(id)).type, "init_ok")
   }
-  yield* pass("5 seconds")
+  yield* TestClock.adjust("5 seconds")
   return cluster
 })
 
@@ -49,7 +48,7 @@ describe("nodes that start with journals of e12a08c5", () => {
     Effect.gen(function* () {
       const cluster = yield* startWith(layer, folder, "log.log", nodes)
       yield* cluster.call("n0", Kafka.send, { key: "a", msg: "new" })
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       const stored = [1, 2, 3].flatMap((incarnation) => cluster.nodeIds.map((id) => `${id} ${incarnation}`))
       for (const id of cluster.nodeIds) {
         const records = (yield* recordsOf(cluster, id, "a")).map(([, record]) => record)

@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Duration, Effect, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import * as log from "../../src/challenges/5-log/alternatives/replicated.ts"
 import * as registers from "../../src/challenges/6-transactions/replicated.ts"
 import { Kafka, Txn } from "../../src/protocol/WorkloadCalls.ts"
 import { clockAhead } from "../support/services/clockAhead.ts"
 import { isError } from "../support/services/replies.ts"
-import { pass } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 import { keyOf } from "../support/challenges/5-log/keyOf.ts"
 
@@ -18,14 +18,14 @@ describe("with the durability `replicated`", () => {
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(log.layer, { nodes: 3, durability })
       const key = keyOf("n0", cluster.nodeIds)
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* cluster.isolate("n2")
       yield* cluster.call("n0", Kafka.send, { key, msg: "old" })
       yield* Effect.all([cluster.crash("n0"), cluster.heal, cluster.isolate("n1"), cluster.restart("n0")])
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       isError(yield* cluster.ask("n0", { type: "send", key, msg: "too early" }), 11, "just started")
 
-      yield* Effect.andThen(cluster.heal, pass("2 seconds"))
+      yield* Effect.andThen(cluster.heal, TestClock.adjust("2 seconds"))
       yield* cluster.call("n0", Kafka.send, { key, msg: "new" })
       const { msgs } = yield* cluster.call("n0", Kafka.poll, { offsets: { [key]: 0 } })
       assert.deepStrictEqual(
@@ -49,11 +49,11 @@ describe("with the durability `replicated`", () => {
   it.effect("only the first of several rare writes waits for a peer that is down", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(registers.layer, { nodes: 3, durability })
-      yield* Effect.andThen(pass("1 second"), cluster.crash("n0"))
+      yield* Effect.andThen(TestClock.adjust("1 second"), cluster.crash("n0"))
       for (const value of Array.range(0, 11)) {
         const [waited] = yield* Effect.timed(cluster.call("n1", Txn.txn, { txn: [["w", 1, value]] }))
         assert.isBelow(Duration.toMillis(waited), value === 0 ? 1_100 : 100)
-        yield* pass("5 seconds")
+        yield* TestClock.adjust("5 seconds")
       }
     })
   )

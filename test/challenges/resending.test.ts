@@ -11,7 +11,6 @@ import { jumpingClock } from "../support/services/jumpingClock.ts"
 import { atRate, charactersOf } from "../support/services/load.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 import * as LogRecorder from "../support/services/LogRecorder.ts"
-import { pass, settle } from "../support/services/settle.ts"
 import * as TestNode from "../support/services/TestNode.ts"
 
 /**
@@ -32,10 +31,9 @@ const observe = Effect.fnUntraced(function* (layer: NodeLayer, request: TestBody
   const node = yield* TestNode.start(layer, { nodeIds: ["n0", "n1"], peers, settings: logs.layer })
   yield* Effect.forkChild(node.ask(request))
   for (let elapsed = 0; elapsed < millis; elapsed += 100) {
-    yield* settle
     yield* TestClock.adjust(100)
   }
-  yield* settle
+  yield* TestClock.adjust(0)
   return { times, logs: logs.entries.filter(({ level }) => level !== "Debug" && level !== "Trace") }
 })
 
@@ -96,7 +94,7 @@ describe("the simple counter", () => {
     Effect.gen(function* () {
       const settings = Layer.succeed(Clock.Clock, yield* jumpingClock(-60_300))
       const cluster = yield* TestCluster.start(Counter.layer("grow-only"), { nodes: 1, latency: "1 millis", settings })
-      yield* pass("20500 millis")
+      yield* TestClock.adjust("20500 millis")
       assert.lengthOf(
         cluster.sent.filter(({ body }) => body.type === "write"),
         20

@@ -1,9 +1,10 @@
 /** A node whose disk hangs or fails keeps a bounded number of records in memory, and recovers with its disk. */
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Fiber, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import { find } from "../../src/challenges/registry.ts"
 import { isError } from "../support/services/replies.ts"
-import { pass, withTime } from "../support/services/settle.ts"
+import { withTime } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 import { makeLimits, NodeLimits, type Sizes } from "../../src/services/shared/NodeLimits.ts"
 
@@ -14,7 +15,7 @@ const start = (id: string, strategy: string, nodes: number, sizes: Partial<Sizes
     nodes,
     durability: "synced",
     settings: Layer.succeed(NodeLimits, makeLimits(sizes))
-  }).pipe(Effect.tap(pass("2 seconds")))
+  }).pipe(Effect.tap(TestClock.adjust("2 seconds")))
 
 /** How a workload writes a number, and reads how many numbers were written. */
 const broadcast = {
@@ -52,12 +53,12 @@ describe("replies that wait for the disk", () => {
       yield* cluster.ask("n0", { type: "txn", txn: [["append", "long", long]] })
       cluster.disk("n0").letSyncs("hang")
       const asked = yield* Effect.forEach([1, 2, 3, 4], (n) =>
-        Effect.tap(Effect.forkChild(cluster.node("n0").ask(readAndAppend(n))), pass(0))
+        Effect.tap(Effect.forkChild(cluster.node("n0").ask(readAndAppend(n))), TestClock.adjust(0))
       )
       isError(yield* withTime(Fiber.join(asked[3]!)), 11, "characters of replies")
       cluster.disk("n0").letSyncs("succeed")
 
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       const { txn } = yield* cluster.ask("n0", { type: "txn", txn: [["r", "short", null]] })
       assert.deepStrictEqual(txn, [["r", "short", [1, 2, 3]]])
     })
@@ -76,10 +77,10 @@ describe.each(["hang", "fail"] as const)("while syncs %s", (fault) => {
       yield* cluster.ask("n0", workload.read)
       cluster.disk("n0").letSyncs(fault)
       const replies = yield* Effect.forEach(Array.range(1, max + 1), (n) =>
-        Effect.tap(Effect.forkChild(cluster.node("n0").ask(workload.write(n))), pass(0))
+        Effect.tap(Effect.forkChild(cluster.node("n0").ask(workload.write(n))), TestClock.adjust(0))
       )
       isError(yield* withTime(Fiber.join(replies.at(-1)!)), 11, "waiting for the disk")
-      yield* pass("4 seconds")
+      yield* TestClock.adjust("4 seconds")
       for (const reply of yield* Fiber.joinAll(replies.slice(0, max))) {
         isError(reply, fault === "hang" ? 0 : 13, "synced|disk")
       }
@@ -104,12 +105,12 @@ describe.each(["hang", "fail"] as const)("while syncs %s", (fault) => {
       cluster.disk("n0").letSyncs(fault)
       for (const n of Array.range(1, 3 * max)) {
         // A write may time out while Raft replaces its leader.
-        yield* Effect.andThen(cluster.ask("n1", workload.write(n)), pass("500 millis"))
+        yield* Effect.andThen(cluster.ask("n1", workload.write(n)), TestClock.adjust("500 millis"))
       }
       assert.strictEqual(cluster.disk("n0").appended() - appendedBefore, max)
 
       cluster.disk("n0").letSyncs("succeed")
-      yield* pass("20 seconds")
+      yield* TestClock.adjust("20 seconds")
       assert.strictEqual(workload.count(yield* cluster.ask("n0", workload.read)), 3 * max)
     })
   )

@@ -1,10 +1,10 @@
 /** Every strategy answers every request before Maelstrom's clients give up, whatever has stopped answering. */
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
+import { TestClock } from "effect/testing"
 import type { WorkloadName } from "../../src/challenges/Official.ts"
 import { challenges } from "../../src/challenges/registry.ts"
 import type { TestBody } from "../../src/services/transport/Transport.ts"
-import { pass } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 
 const counter = () => [{ type: "add", delta: 1 }, { type: "read" }]
@@ -54,7 +54,7 @@ describe.each([
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { durability })
       // Raft elects its leader meanwhile.
-      yield* pass("500 millis")
+      yield* TestClock.adjust("500 millis")
       yield* cluster.lose(({ dest }) => isLost(dest))
       cluster.nodeIds.forEach((id) => cluster.disk(id).letSyncs("hang"))
 
@@ -65,7 +65,7 @@ describe.each([
         const ask = cluster.node(request[0]).ask(request[1])
         yield* Effect.forkChild(Effect.map(ask, () => waiting.delete(request)))
       }
-      yield* Effect.replicateEffect(pass("1 second"), 5)
+      yield* Effect.replicateEffect(TestClock.adjust("1 second"), 5)
       assert.deepStrictEqual([...waiting], [])
     })
   )

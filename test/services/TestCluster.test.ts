@@ -1,9 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Random, Ref } from "effect"
+import { TestClock } from "effect/testing"
 import { challenges } from "../../src/challenges/registry.ts"
 import { findStrategy } from "../../src/challenges/Challenge.ts"
 import { Broadcast, Counter } from "../../src/protocol/WorkloadCalls.ts"
-import { pass, settle } from "../support/services/settle.ts"
+import { settle } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 
 const defaultOf = (id: string) => findStrategy(challenges.find((challenge) => challenge.id === id)!)!.layer
@@ -39,10 +40,10 @@ describe("TestCluster", () => {
       const cluster = yield* TestCluster.start(defaultOf("3c"), { latency: "5 millis" })
       yield* cluster.cut("n0", "n1")
       yield* cluster.ask("n0", `{"type":"broadcast","message":7e0}`)
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       assert.deepStrictEqual(yield* cluster.call("n1", Broadcast.read, {}), { messages: [] })
       yield* cluster.heal
-      yield* pass("10 seconds")
+      yield* TestClock.adjust("10 seconds")
       assert.deepStrictEqual(yield* cluster.call("n1", Broadcast.read, {}), { messages: [7] })
     })
   )
@@ -64,7 +65,7 @@ describe("TestCluster", () => {
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(defaultOf("4"))
       yield* cluster.call("n0", Counter.add, { delta: 3 })
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       assert.deepStrictEqual(yield* cluster.call("n1", Counter.read, {}), { value: 3 })
     })
   )

@@ -1,9 +1,9 @@
 /** Upgrades a service node by node, under crashes, partitions and snapshots. Each seed draws its change of schema. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Random } from "effect"
+import { TestClock } from "effect/testing"
 import { earlySnapshots, NodeLimits } from "../../src/services/shared/NodeLimits.ts"
 import { type Entry, type Library, Ledger, layerOf, type Version, versions } from "../support/services/ledger.ts"
-import { pass } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 
 const changes: ReadonlyArray<readonly [string, from: Version, to: Version]> = [
@@ -64,13 +64,13 @@ const upgrade = Effect.fnUntraced(function* (library: Library, from: Version, to
     const victim = yield* Effect.orDie(Random.choice(nodeIds))
     const fault = yield* Random.nextIntBetween(0, 2)
     yield* fault === 0 ? cluster.isolate(victim) : fault === 1 ? restart(victim, version.get(victim)!) : Effect.void
-    yield* pass("1500 millis")
+    yield* TestClock.adjust("1500 millis")
     yield* traffic
     yield* cluster.heal
   }
 
   yield* Effect.forEach(nodeIds, (id) => restart(id, "all"))
-  yield* pass("8 seconds")
+  yield* TestClock.adjust("8 seconds")
   const [first, ...others] = yield* Effect.forEach(nodeIds, read)
   assert.includeMembers(first!, [...acknowledged.keys()])
   assert.isAtLeast(acknowledged.size, 10)

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import { earlySnapshots, NodeLimits } from "../../src/services/shared/NodeLimits.ts"
 import { type Entry, type Library, Ledger, layerOf, type Version } from "../support/services/ledger.ts"
 import * as LogRecorder from "../support/services/LogRecorder.ts"
-import { pass } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 
 const start = Effect.fnUntraced(function* (library: Library, first: Array<Version>, options = {}) {
@@ -78,7 +78,7 @@ describe("Raft, given a command that some nodes cannot read", () => {
           assert.include(error.text, "stays behind until it is upgraded")
         }
         yield* upgrade(id, "cancel")
-        yield* pass("2 seconds")
+        yield* TestClock.adjust("2 seconds")
         assert.deepStrictEqual(yield* read(id), [cancel, ...books(20)])
       }
     })
@@ -87,11 +87,11 @@ describe("Raft, given a command that some nodes cannot read", () => {
   it.effect.each([false, true])("goes past a leader's snapshot only if it can read it: %s", (hasOpaqueSnapshots) =>
     Effect.gen(function* () {
       const cluster = yield* start("Raft", ["cancel", "cancel", "first"], { hasOpaqueSnapshots })
-      yield* Effect.andThen(cluster.add("n0", cancel), pass("1 second"))
+      yield* Effect.andThen(cluster.add("n0", cancel), TestClock.adjust("1 second"))
       assert.lengthOf(cluster.logged(/cannot read a command/), 1)
-      yield* Effect.andThen(cluster.isolate("n2"), pass("2500 millis"))
+      yield* Effect.andThen(cluster.isolate("n2"), TestClock.adjust("2500 millis"))
       yield* cluster.add("n0", ...books(15))
-      yield* Effect.andThen(cluster.heal, pass("1 second"))
+      yield* Effect.andThen(cluster.heal, TestClock.adjust("1 second"))
       if (!hasOpaqueSnapshots) {
         assert.include((yield* Effect.flip(cluster.read("n2"))).text, "cannot read a snapshot")
         yield* cluster.upgrade("n2", "cancel")
@@ -128,12 +128,12 @@ describe("Replication, given a peer's item that it cannot read", () => {
       Effect.gen(function* () {
         const { add, logged, read, sent, upgrade } = yield* start("replication", ["all", "first"], { strict: true })
         yield* add("n0", entry, ...books(2))
-        yield* pass("20 seconds")
+        yield* TestClock.adjust("20 seconds")
         assert.deepStrictEqual(yield* read("n1"), [])
         assert.lengthOf(logged(/cannot read an item from n0/), 1)
         assert.isBelow(sent.length, 200)
         yield* upgrade("n1", "all")
-        yield* pass("2 seconds")
+        yield* TestClock.adjust("2 seconds")
         assert.deepStrictEqual(yield* read("n1"), [entry, ...books(2)])
       })
   )

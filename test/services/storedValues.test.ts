@@ -1,11 +1,11 @@
 /** What a cluster does with values that its schemas cannot write, cannot read, or read back differently. */
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, HashSet, Layer, Option, Schema, SchemaTransformation } from "effect"
+import { TestClock } from "effect/testing"
 import { Rpc, Rpcs } from "../../src/index.ts"
 import { Flush, Replicated, Topology } from "../../src/replication.ts"
 import * as Application from "../../src/services/raft/Application.ts"
 import * as LogRecorder from "../support/services/LogRecorder.ts"
-import { pass } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 
 type AnySchema = Schema.Codec<any, any>
@@ -73,8 +73,8 @@ describe.each([false, true])("a replica whose fold has strict: %s", (strict) => 
   ] as const)("catches up after a restart by a snapshot with %s", ([, schema, extra]) =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(counter(Schema.Int, strict, [schema, extra]))
-      yield* Effect.andThen(cluster.call("n0", Calls.put, { item: 1 }), pass("60 seconds"))
-      yield* Effect.andThen(cluster.restart("n1"), pass("5 seconds"))
+      yield* Effect.andThen(cluster.call("n0", Calls.put, { item: 1 }), TestClock.adjust("60 seconds"))
+      yield* Effect.andThen(cluster.restart("n1"), TestClock.adjust("5 seconds"))
       assert.deepStrictEqual(yield* cluster.call("n1", Calls.count, {}), { count: 1 })
     })
   )
@@ -83,7 +83,7 @@ describe.each([false, true])("a replica whose fold has strict: %s", (strict) => 
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start((id) => counter(id === "n0" ? Schema.String : Amount, strict))
       yield* Effect.forEach(["1", "1.5", "2"], (item) => cluster.call("n0", Calls.put, { item }))
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       assert.deepStrictEqual(yield* cluster.call("n1", Calls.count, {}), { count: strict ? 1 : 2 })
     })
   )
@@ -98,12 +98,12 @@ describe("a strict replica that is behind", () => {
       const cluster = yield* TestCluster.start(layer, { latency: "5 millis" })
       yield* Effect.replicateEffect(cluster.call("n0", Calls.put, { item: "x".repeat(length) }), 20)
       for (let tenths = 0, before = cluster.sent.length; tenths < 40; tenths++) {
-        yield* pass("100 millis")
+        yield* TestClock.adjust("100 millis")
         assert.isBelow(cluster.sent.length - before, 4 * 15)
       }
 
       old = Schema.String
-      yield* Effect.andThen(cluster.restart("n1"), pass("2 seconds"))
+      yield* Effect.andThen(cluster.restart("n1"), TestClock.adjust("2 seconds"))
       assert.deepStrictEqual(yield* cluster.call("n1", Calls.count, {}), { count: 20 })
     })
   )

@@ -1,11 +1,11 @@
 /** Follows each recipe of `docs/schema-changes.md` in a cluster of strict nodes that take snapshots early. */
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Layer, Option, Schema } from "effect"
+import { TestClock } from "effect/testing"
 import { Rpc, Rpcs } from "../../src/index.ts"
 import { Raft } from "../../src/raft.ts"
 import { Flush, Replicated, Topology } from "../../src/replication.ts"
 import { earlySnapshots, NodeLimits } from "../../src/services/shared/NodeLimits.ts"
-import { pass } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 
 /** A version of a service that lists lots. */
@@ -96,7 +96,7 @@ describe.each(Object.entries(libraries))("an upgrade under %s", (_, replicate) =
 
       /** Every node writes, and every node shows all writes. */
       const allServe = Effect.fnUntraced(function* (fields: object) {
-        yield* pass("3 seconds")
+        yield* TestClock.adjust("3 seconds")
         for (const node of cluster.nodeIds) {
           const command = { ...fields, id: lots.length }
           yield* cluster.call(node, Lots.run, { command })

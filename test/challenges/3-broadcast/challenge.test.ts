@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import {
   challenge3a,
   challenge3b,
@@ -10,7 +11,6 @@ import {
 import { findStrategy } from "../../../src/challenges/Challenge.ts"
 import { canonicalText } from "../../../src/protocol/Json.ts"
 import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
-import { pass } from "../../support/services/settle.ts"
 import { read, startInLine } from "../../support/challenges/3-broadcast/line.ts"
 
 const all = {
@@ -38,7 +38,7 @@ describe("every strategy for broadcast", () => {
         for (const text of ["1", "1e16", "9007199254740993", '{"rawJSON":"9007199254740993"}', "1"]) {
           yield* cluster.ask("n0", `{"type":"broadcast","message":${text}}`)
         }
-        yield* pass("3 seconds")
+        yield* TestClock.adjust("3 seconds")
         assert.sameMembers((yield* read(cluster, "n2")).map(canonicalText), [
           "1",
           "10000000000000000",
@@ -54,10 +54,10 @@ describe("every strategy for broadcast", () => {
       yield* cluster.isolate("n0")
       yield* cluster.call("n0", Broadcast.broadcast, { message: 1 })
       yield* cluster.call("n2", Broadcast.broadcast, { message: 2 })
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       assert.deepStrictEqual(yield* read(cluster, "n0"), [1])
       yield* cluster.heal
-      yield* pass("15 seconds")
+      yield* TestClock.adjust("15 seconds")
       for (const id of cluster.nodeIds) {
         assert.sameMembers(yield* read(cluster, id), [1, 2])
       }

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { challenge3b } from "../../../src/challenges/3-broadcast/challenge.ts"
 import { layer } from "../../../src/challenges/3-broadcast/replicated.ts"
 import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
 import { frame } from "../../../src/services/storage/LogFormat.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import { read, startInLine } from "../../support/challenges/3-broadcast/line.ts"
 
@@ -15,22 +15,22 @@ describe("replicated broadcast", () => {
 
       // A value travels along the topology n0 - n1 - n2, one hop in 100 ms.
       yield* cluster.call("n0", Broadcast.broadcast, { message: 1 })
-      yield* pass("100 millis")
+      yield* TestClock.adjust("100 millis")
       assert.deepStrictEqual([yield* read(cluster, "n1"), yield* read(cluster, "n2")], [[1], []])
-      yield* pass("100 millis")
+      yield* TestClock.adjust("100 millis")
       assert.deepStrictEqual(yield* read(cluster, "n2"), [1])
 
       // A node that is cut off still accepts values, but all its messages are lost.
       yield* cluster.isolate("n2")
       yield* cluster.call("n0", Broadcast.broadcast, { message: 2 })
       yield* cluster.call("n2", Broadcast.broadcast, { message: 3 })
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       assert.sameMembers(yield* read(cluster, "n2"), [1, 3])
 
       // Another node restarts with empty memory. Once the network heals, anti-entropy repairs both.
       yield* cluster.restart("n0")
       yield* cluster.heal
-      yield* pass("15 seconds")
+      yield* TestClock.adjust("15 seconds")
       for (const id of cluster.nodeIds) {
         assert.sameMembers(yield* read(cluster, id), [1, 2, 3])
       }
@@ -78,7 +78,7 @@ describe("replicated broadcast", () => {
       const stored = '{"node":"n0","incarnation":-3000000000000000,"first":0,"items":[1,10000000000000000,2]}'
       cluster.disk("n0").write("broadcast.log", frame([stored]))
       yield* cluster.restart("n0")
-      yield* pass("10 seconds")
+      yield* TestClock.adjust("10 seconds")
       yield* cluster.ask("n1", '{"type":"broadcast","message":1e16}')
       assert.deepStrictEqual(yield* read(cluster, "n1"), [1, 1e16, 2])
     })
@@ -89,9 +89,9 @@ describe("a broadcast that follows Maelstrom's topology", () => {
   it.effect.each(["replicated", "flood"])("sends to all peers until a topology arrives: %s", (name) =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(challenge3b.strategies[name]!.layer, { nodes: 3, latency: "10 millis" })
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       yield* cluster.call("n0", Broadcast.broadcast, { message: 1 })
-      yield* pass("10 millis")
+      yield* TestClock.adjust("10 millis")
       assert.deepStrictEqual([yield* read(cluster, "n1"), yield* read(cluster, "n2")], [[1], [1]])
     })
   )

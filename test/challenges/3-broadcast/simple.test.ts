@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { layer } from "../../../src/challenges/3-broadcast/simple.ts"
 import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
 import { withLimits } from "../../support/services/load.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import { read } from "../../support/challenges/3-broadcast/line.ts"
 
@@ -15,9 +15,9 @@ describe("simple broadcast", () => {
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { latency: "10 millis" })
       yield* cluster.call("n0", Broadcast.broadcast, { message: 7 })
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       yield* cluster.call("n0", Broadcast.broadcast, { message: 7 })
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       assert.deepStrictEqual(batches(cluster), [["n0", "n1", [7]]])
     })
   )
@@ -27,7 +27,7 @@ describe("simple broadcast", () => {
       const cluster = yield* TestCluster.start(layer, { settings: withLimits({ messageCharacters: 40 }) })
       const values = Array.makeBy(12, (index) => `value ${index}`)
       yield* Effect.forEach(values, (message) => cluster.call("n0", Broadcast.broadcast, { message }))
-      yield* Effect.replicateEffect(pass("500 millis"), 6)
+      yield* Effect.replicateEffect(TestClock.adjust("500 millis"), 6)
       assert.isAbove(batches(cluster).length, 2)
       assert.deepStrictEqual(
         batches(cluster).flatMap(([, , batch]) => batch),
@@ -41,7 +41,7 @@ describe("simple broadcast", () => {
       const cluster = yield* TestCluster.start(layer, { nodes: 3 })
       yield* cluster.cut("n0", "n2")
       yield* cluster.call("n0", Broadcast.broadcast, { message: 7 })
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       assert.deepStrictEqual(yield* read(cluster, "n2"), [7])
     })
   )
@@ -51,10 +51,10 @@ describe("simple broadcast", () => {
       const cluster = yield* TestCluster.start(layer)
       yield* cluster.cut("n0", "n1")
       yield* cluster.call("n0", Broadcast.broadcast, { message: 1 })
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* cluster.call("n0", Broadcast.broadcast, { message: 2 })
       yield* cluster.heal
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       assert.sameMembers(yield* read(cluster, "n1"), [1, 2])
     })
   )
@@ -65,7 +65,7 @@ describe("simple broadcast", () => {
       for (const letter of ["a", "b"]) {
         yield* cluster.call("n0", Broadcast.broadcast, { message: letter.repeat(1_500_000) })
       }
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       assert.isTrue(batches(cluster).every(([, , values]) => (values as ReadonlyArray<unknown>).length === 1))
       assert.lengthOf(yield* read(cluster, "n1"), 2)
     })

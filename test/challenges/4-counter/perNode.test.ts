@@ -1,11 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
+import { TestClock } from "effect/testing"
 import * as perNode from "../../../src/challenges/4-counter/perNode.ts"
 import type { StoredTotal } from "../../../src/challenges/4-counter/StoredTotal.ts"
 import { Counter } from "../../../src/protocol/WorkloadCalls.ts"
 import type { TestPeer } from "../../../src/services/transport/Transport.ts"
 import { isError } from "../../support/services/replies.ts"
-import { pass, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import * as TestStore from "../../support/services/TestStore.ts"
 
@@ -26,14 +27,14 @@ describe("a counter with one total per node", () => {
       // The store applies n1's write, but its replies are lost for a second on the test clock.
       yield* cluster.lose(({ dest }) => dest === "n1")
       const adding = yield* Effect.forkChild(cluster.node("n1").call(Counter.add, { delta: 20 }))
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.isUndefined(adding.pollUnsafe())
       yield* cluster.heal
       yield* withTime(Fiber.join(adding))
 
       yield* cluster.restart("n1")
       yield* cluster.call("n1", Counter.add, { delta: 300 })
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       assert.deepStrictEqual(yield* readAll(cluster), [321, 321, 321])
     })
   )
@@ -44,7 +45,7 @@ describe("a counter with one total per node", () => {
       const cluster = yield* TestCluster.start(layer)
       yield* cluster.call("n0", Counter.add, { delta: 1 })
       const before = cluster.sent.length
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       assert.deepStrictEqual(typesOfN0(cluster.sent.slice(before)), ["cas", "read"])
     })
   )
@@ -59,7 +60,7 @@ describe("a counter with one total per node", () => {
       // The reply arrives less than a second before the next round begins.
       yield* cluster.call("n0", Counter.add, { delta: 7 })
       const afterAddition = cluster.sent.length
-      yield* pass("900 millis")
+      yield* TestClock.adjust("900 millis")
       assert.notInclude(typesOfN0(cluster.sent.slice(before, afterAddition)), "read")
       assert.strictEqual(typesOfN0(cluster.sent.slice(afterAddition))[0], "cas")
     })
@@ -70,14 +71,14 @@ describe("a counter with one total per node", () => {
       const cluster = yield* TestCluster.start(layer, { latency: "2500 millis" })
       const error = yield* Effect.flip(cluster.call("n0", Counter.add, { delta: 1 }))
       assert.strictEqual(error._tag, "Timeout")
-      yield* pass("30 seconds")
+      yield* TestClock.adjust("30 seconds")
       assert.deepStrictEqual(yield* readAll(cluster), [1, 1])
     })
   )
 
   it.effect("starts on a clock that shows a fraction of a millisecond", () =>
     Effect.gen(function* () {
-      yield* pass("1500 micros")
+      yield* TestClock.adjust("1500 micros")
       const cluster = yield* TestCluster.start(layer, { nodes: 1 })
       yield* cluster.call("n0", Counter.add, { delta: 5 })
       assert.deepStrictEqual(yield* readAll(cluster), [5])
@@ -91,10 +92,10 @@ describe("a counter with one total per node", () => {
       // The earlier incarnation took its versions from a clock that was an hour ahead.
       yield* cluster.crash("n1")
       values.set(`"n1"`, { ...(values.get(`"n1"`) as StoredTotal<number>), version: 3_600_000 })
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       yield* cluster.restart("n1")
       yield* cluster.call("n1", Counter.add, { delta: 5 })
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       assert.deepStrictEqual(yield* readAll(cluster), [5, 5])
     })
   )
@@ -105,10 +106,10 @@ describe("a counter with one total per node", () => {
       const { values } = cluster.stores["seq-kv"]
       const older = values.get(`"n1"`)
       yield* cluster.call("n1", Counter.add, { delta: 5 })
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       yield* cluster.crash("n1")
       values.set(`"n1"`, older)
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       assert.deepStrictEqual(yield* cluster.call("n0", Counter.read, {}), { value: 5 })
     })
   )
@@ -132,7 +133,7 @@ describe("while the store is silent", () => {
       yield* cluster.lose(({ body }) => body.type === "read" && body["key"] === "n1")
       yield* Effect.forkChild(Effect.delay(cluster.heal, "6 seconds"))
       yield* cluster.restart("n0")
-      yield* pass("7 seconds")
+      yield* TestClock.adjust("7 seconds")
       assert.deepStrictEqual(yield* readAll(cluster), [5, 5])
     })
   )

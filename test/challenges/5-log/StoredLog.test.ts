@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Latch, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import { layer } from "../../../src/challenges/5-log/sharded.ts"
 import { KeyDoesNotExist } from "../../../src/protocol/RpcError.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
@@ -8,7 +9,7 @@ import { Reconnections } from "../../../src/services/kv/Store.ts"
 import type { TestPeer } from "../../../src/services/transport/Transport.ts"
 import { key } from "../../support/challenges/5-log/owners.ts"
 import { isError } from "../../support/services/replies.ts"
-import { pass, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import * as TestStore from "../../support/services/TestStore.ts"
 
@@ -41,10 +42,10 @@ describe("StoredLog", () => {
       yield* cluster.call("n1", Kafka.send, { key, msg: "first" })
 
       yield* repliesToN1.close
-      yield* Effect.andThen(Effect.forkChild(cluster.node("n1").ask(earlier)), pass("10 millis"))
+      yield* Effect.andThen(Effect.forkChild(cluster.node("n1").ask(earlier)), TestClock.adjust("10 millis"))
       const { offset } = yield* cluster.call("n0", Kafka.send, { key, msg: "new" })
       const poll = yield* Effect.forkChild(cluster.node("n1").call(Kafka.poll, { offsets: { [key]: offset } }))
-      yield* Effect.andThen(pass("10 millis"), repliesToN1.open)
+      yield* Effect.andThen(TestClock.adjust("10 millis"), repliesToN1.open)
       assert.deepStrictEqual(yield* withTime(Fiber.join(poll)), { msgs: { [key]: [[offset, "new"]] } })
     })
   )

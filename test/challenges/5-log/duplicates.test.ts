@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
-import { pass, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import { key, strategies } from "../../support/challenges/5-log/owners.ts"
 
@@ -12,7 +13,7 @@ describe.each(strategies)("the owner of a log: $name", ({ forward, layer }) => {
       const together = ["a", "a", "b"].map((msg) => cluster.node("n0").ask(forward(msg)))
       const replies = yield* withTime(Effect.all(together, { concurrency: "unbounded" }))
       const later = yield* cluster.ask("n0", forward("a"))
-      yield* pass("1 minute")
+      yield* TestClock.adjust("1 minute")
       yield* cluster.restart("n0")
       const restarted = yield* cluster.ask("n0", forward("b"))
       assert.deepStrictEqual(

@@ -1,8 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { layer } from "../../../src/challenges/5-log/inMemory.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
-import { pass, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
 const start = TestCluster.start(layer, { nodes: 1, durability: "synced" })
@@ -39,7 +40,7 @@ describe("logs on a single node with a disk", () => {
             concurrency: 100
           })
         )
-        yield* pass("10 millis")
+        yield* TestClock.adjust("10 millis")
         return cluster.disk("n0").size()
       })
       yield* Effect.forEach(["a", "b"], (msg) => cluster.call("n0", Kafka.send, { key: "k", msg }))

@@ -5,7 +5,7 @@ import { layer } from "../../../src/challenges/5-log/leaderless.ts"
 import { faults, reusesPositions } from "../../../src/challenges/Guarantees.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import { isError } from "../../support/services/replies.ts"
-import { pass, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
 /** Sends a record, and returns it as a poll should. */
@@ -24,21 +24,21 @@ describe("leaderless logs", () => {
       yield* TestClock.setTime(Date.UTC(year, 0))
       const cluster = yield* TestCluster.start(layer, { nodes: 3, latency: "5 millis" })
       const first = yield* send(cluster, "n1", "first")
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
 
       // Both sides of the partition accept sends. No poll returns these records yet, since earlier ones may be missing.
       yield* cluster.isolate("n0")
       const minority = yield* send(cluster, "n0", "minority")
       const majority = [yield* send(cluster, "n1", "one"), yield* send(cluster, "n2", "two")]
       yield* cluster.call("n2", Kafka.commit_offsets, { offsets: { k: first[0] } })
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.deepStrictEqual(yield* poll(cluster, "n2"), [first])
 
       yield* cluster.heal
-      yield* pass("10 seconds")
+      yield* TestClock.adjust("10 seconds")
       yield* cluster.restart("n1")
       const last = yield* send(cluster, "n1", "last")
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       for (const id of cluster.nodeIds) {
         assert.deepStrictEqual(yield* poll(cluster, id), [first, ...byOffset([minority, ...majority]), last])
         const { offsets } = yield* cluster.call(id, Kafka.list_committed_offsets, { keys: ["k"] })
@@ -53,7 +53,7 @@ describe("leaderless logs", () => {
       Effect.gen(function* () {
         const cluster = yield* TestCluster.start(layer, { nodes: 3, late: ["n2"] })
         const [offset] = yield* send(cluster, "n0", "before")
-        yield* pass("1 second")
+        yield* TestClock.adjust("1 second")
         // Without n1, neither n0 nor n2 can tell this from the first start of the cluster above.
         yield* cluster.isolate("n1")
         yield* cluster.restart("n0")
@@ -66,9 +66,9 @@ describe("leaderless logs", () => {
   it.effect("show a record at all nodes after two flushes", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { nodes: 3 })
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       const records = [yield* send(cluster, "n2", "a"), yield* send(cluster, "n2", "b")]
-      yield* pass("110 millis")
+      yield* TestClock.adjust("110 millis")
       for (const id of cluster.nodeIds) {
         assert.deepStrictEqual(yield* poll(cluster, id), records)
       }
@@ -85,7 +85,7 @@ describe("leaderless logs", () => {
       const after = yield* send(cluster, "n0", "after")
       yield* cluster.heal
       yield* cluster.restart("n1")
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       assert.deepStrictEqual(yield* poll(cluster, "n1"), [before, after])
     })
   )
@@ -105,7 +105,7 @@ describe("a leaderless node that restarts without a disk", () => {
   it.effect("does not reuse the offsets of a burst of records that it has lost", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer)
-      yield* pass("100 millis")
+      yield* TestClock.adjust("100 millis")
       yield* cluster.cut("n0", "n1")
       // A hundred milliseconds allow 400 records, so the others have to wait.
       const burst = Array.makeBy(700, (msg) => cluster.node("n0").call(Kafka.send, { key: "k", msg }))
@@ -127,7 +127,7 @@ describe("the rate of a leaderless node", () => {
     const sends = yield* Effect.forEach(Array.range(1, 200), (msg) =>
       Effect.forkChild(cluster.node("n0").call(Kafka.send, { key: "k", msg }))
     )
-    yield* pass(0)
+    yield* TestClock.adjust(0)
     return sends.filter((fiber) => fiber.pollUnsafe()?._tag === "Success").length
   })
 

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import * as sharded from "../../../src/challenges/5-log/sharded.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { KeyValue } from "../../../src/protocol/Services.ts"
@@ -7,7 +8,6 @@ import { fromStore, LinKv } from "../../../src/services/kv/Kv.ts"
 import { Node } from "../../../src/services/Node.ts"
 import type { TestPeer } from "../../../src/services/transport/Transport.ts"
 import { charactersOf } from "../../support/services/load.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import * as TestStore from "../../support/services/TestStore.ts"
 import { keyOf } from "../../support/challenges/5-log/keyOf.ts"
@@ -25,7 +25,7 @@ describe("a long record of a sharded log", () => {
       }
       const cluster = yield* TestCluster.start(sharded.layer, { nodes: 1, peers: { "lin-kv": peer } })
       yield* cluster.ask("n0", { type: "send", key: "k", msg: "x".repeat(10_000) })
-      yield* pass("2 minutes")
+      yield* TestClock.adjust("2 minutes")
       const reply = yield* cluster.ask("n0", { type: "send", key: "k", msg: "short" })
       assert.strictEqual(reply.type, "send_ok", `${JSON.stringify(reply)} after ${longWrites} long writes`)
     })
@@ -39,7 +39,7 @@ describe("a long record of a sharded log", () => {
         const request = { type: "send", key: keyOf("n0", cluster.nodeIds), msg: "x".repeat(length) }
         for (const offset of [0, 1, 2]) {
           assert.deepInclude(yield* cluster.ask("n1", request), { offset })
-          yield* pass("3 seconds")
+          yield* TestClock.adjust("3 seconds")
         }
         assert.isAtMost(charactersOf(cluster.sent) / (3 * length * cluster.nodeIds.length), 3)
       })

@@ -12,7 +12,7 @@ import { isError } from "../../support/services/replies.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 import * as TestStore from "../../support/services/TestStore.ts"
 import type { TestPeer } from "../../../src/services/transport/Transport.ts"
-import { settle, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 
 const { leader, sharded, cas } = challenge5b.strategies
 
@@ -159,7 +159,6 @@ describe("a log in the store", () => {
         )
         const first = yield* Effect.forkChild(send("a", "first"), { startImmediately: true })
         for (let i = 0; i < 10; i++) {
-          yield* settle
           yield* TestClock.adjust("1 second")
         }
         yield* Fiber.join(first)

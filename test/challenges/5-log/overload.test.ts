@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { layer } from "../../../src/challenges/5-log/sharded.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import { keyOf } from "../../support/challenges/5-log/keyOf.ts"
 import { atOnce, atRate, withLimits } from "../../support/services/load.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
 /** Each link carries ten `long` records a second. */
@@ -74,7 +74,7 @@ describe("a sharded log under load", () => {
       yield* cluster.isolate("lin-kv")
       const replies = yield* atRate(2, "100 millis", (index) => send(cluster, "n0", ["in flight", "queued"][index]))
       assert.lengthOf(failures(replies), 2)
-      yield* Effect.andThen(cluster.heal, pass("3 seconds"))
+      yield* Effect.andThen(cluster.heal, TestClock.adjust("3 seconds"))
       const { msgs } = yield* cluster.call("n0", Kafka.poll, { offsets: { [key]: 0 } })
       assert.deepStrictEqual(msgs, { [key]: [[0, "in flight"]] })
     })

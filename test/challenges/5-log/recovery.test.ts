@@ -1,12 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
+import { TestClock } from "effect/testing"
 import * as replicated from "../../../src/challenges/5-log/alternatives/replicated.ts"
 import * as cas from "../../../src/challenges/5-log/other-authors/cas.ts"
 import * as sharded from "../../../src/challenges/5-log/sharded.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import { atOnce, atRate, charactersOf, withLimits } from "../../support/services/load.ts"
 import { isError } from "../../support/services/replies.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import { keyOf } from "../../support/challenges/5-log/keyOf.ts"
 
@@ -51,11 +51,11 @@ describe("a sharded log", () => {
         const cluster = yield* TestCluster.start(sharded.layer, { latency: "10 millis" })
         yield* cluster.cut("n0", "lin-kv")
         yield* cluster.call("n1", Kafka.send, { key, msg: "a" })
-        yield* pass("8 seconds")
+        yield* TestClock.adjust("8 seconds")
         assert.deepStrictEqual(yield* poll(cluster, "n1"), [[0, "a"]])
 
         yield* cluster.heal
-        yield* pass("5 seconds")
+        yield* TestClock.adjust("5 seconds")
         yield* cluster.isolate("lin-kv")
         assert.deepStrictEqual(yield* poll(cluster, "n0"), [[0, "a"]])
       })
@@ -69,7 +69,12 @@ describe("a sharded log", () => {
       const sendAt = (id: string, msg: string) => cluster.call(id, Kafka.send, { key: own, msg })
       yield* Effect.all([sendAt("n0", "a"), sendAt("n0", "b")])
       // The owner never hears of the next record, so no request of a client times out there.
-      yield* Effect.all([cluster.cut("n0", "lin-kv"), cluster.cut("n0", "n1"), sendAt("n1", "c"), pass("8 seconds")])
+      yield* Effect.all([
+        cluster.cut("n0", "lin-kv"),
+        cluster.cut("n0", "n1"),
+        sendAt("n1", "c"),
+        TestClock.adjust("8 seconds")
+      ])
       const { msgs } = yield* cluster.call("n2", Kafka.poll, { offsets: { [own]: 2 } })
       assert.deepStrictEqual(msgs[own], [[2, "c"]])
     })
@@ -82,13 +87,13 @@ describe("a sharded log", () => {
       yield* cluster.lose(({ dest, src }) => dest === "n0" || (src === "n0" && dest === "n1"))
       yield* Effect.forkChild(send(cluster, "n0", "own"))
       yield* cluster.call("n1", Kafka.send, { key, msg: "other" })
-      yield* pass("10 seconds")
+      yield* TestClock.adjust("10 seconds")
       const sentBefore = cluster.sent.length
       yield* cluster.heal
       while (!cluster.sent.slice(sentBefore).some(({ body }) => body.type === "cas_ok")) {
-        yield* pass("5 millis")
+        yield* TestClock.adjust("5 millis")
       }
-      yield* pass("15 millis")
+      yield* TestClock.adjust("15 millis")
       assert.deepStrictEqual(yield* poll(cluster, "n0"), [
         [0, "own"],
         [1, "other"]
@@ -158,7 +163,7 @@ describe("a sharded log", () => {
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(sharded.layer, { latency })
       yield* atRate(8, "1500 millis", (msg) => send(cluster, "n1", msg))
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       assert.isEmpty(cluster.sent.filter(({ body, src }) => src === "n1" && body.type === "cas"))
       assert.lengthOf(yield* poll(cluster, "n0"), 8)
     })
@@ -217,7 +222,7 @@ describe("a sharded log", () => {
       const settings = withLimits({ messageCharacters: 1_000, blockSegments: 4, readAhead: 2 })
       const cluster = yield* TestCluster.start(sharded.layer, { settings })
       yield* atRate(21, "10 millis", (msg) => send(cluster, "n0", msg === 0 ? "x".repeat(1_000) : msg))
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       for (const number of Array.range(9, 19)) {
         assert.isTrue(cluster.stores["lin-kv"].values.delete(`"segment ${number} of n0"`))
       }
@@ -274,7 +279,7 @@ describe("the owner of a replicated log", () => {
     Effect.gen(function* () {
       const settings = withLimits({ unconfirmedRecords: 40, unconfirmedItems: 10 })
       const cluster = yield* TestCluster.start(replicated.layer, { latency: "10 millis", settings })
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       const request = { type: "send", key: keyOf(owner, cluster.nodeIds), msg: 0 }
       assert.isEmpty(failures(yield* atRate(150, "10 millis", () => cluster.node(owner).ask(request))))
     })
@@ -287,11 +292,11 @@ describe("the owner of a replicated log", () => {
     Effect.gen(function* () {
       const settings = withLimits({ unconfirmedRecords: 40, unconfirmedItems: 10 })
       const cluster = yield* TestCluster.start(replicated.layer, { durability, settings })
-      yield* Effect.all([pass("1 second"), cluster.cut("n0", "n1")])
+      yield* Effect.all([TestClock.adjust("1 second"), cluster.cut("n0", "n1")])
       const request = { type: "send", key: keyOf("n0", cluster.nodeIds), msg: 0 }
       assert.lengthOf(failures(yield* atRate(60, "10 millis", () => cluster.node("n0").ask(request))), refused)
 
-      yield* Effect.andThen(cluster.heal, pass("8 seconds"))
+      yield* Effect.andThen(cluster.heal, TestClock.adjust("8 seconds"))
       assert.deepInclude(yield* cluster.ask("n0", request), { offset: 60 - refused })
     })
   )

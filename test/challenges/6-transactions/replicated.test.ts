@@ -3,7 +3,6 @@ import { Effect, Layer } from "effect"
 import { TestClock } from "effect/testing"
 import { layer } from "../../../src/challenges/6-transactions/replicated.ts"
 import { clockAhead } from "../../support/services/clockAhead.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import { read, write } from "../../support/challenges/6-transactions/transact.ts"
 
@@ -18,7 +17,7 @@ describe("replicated transactions", () => {
       // Both sides write x and y, and each sees only its own transaction.
       yield* cluster.isolate("n0")
       yield* write(cluster, "n1", { x: "first", y: "first", z: "first" })
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* write(cluster, "n0", { x: "second", y: "second" })
       assert.deepStrictEqual(yield* read(cluster, "n0", "x", "y", "z"), ["second", "second", null])
       assert.deepStrictEqual(yield* read(cluster, "n2", "x", "y", "z"), ["first", "first", "first"])
@@ -26,7 +25,7 @@ describe("replicated transactions", () => {
       // n1 loses its memory. Once the network heals, the later transaction wins both keys at every node.
       yield* cluster.restart("n1")
       yield* cluster.heal
-      yield* pass("15 seconds")
+      yield* TestClock.adjust("15 seconds")
       for (const id of cluster.nodeIds) {
         assert.deepStrictEqual(yield* read(cluster, id, "x", "y", "z"), ["second", "second", "first"])
       }
@@ -36,20 +35,20 @@ describe("replicated transactions", () => {
   it.effect("show no transaction before one that it depends on", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { nodes: 3 })
-      yield* pass("10 seconds")
+      yield* TestClock.adjust("10 seconds")
       yield* cluster.cut("n0", "n2")
       yield* write(cluster, "n0", { question: 1 })
-      yield* pass("50 millis")
+      yield* TestClock.adjust("50 millis")
       yield* cluster.lose(({ body, src }) => src === "n2" && body["ask"] !== undefined)
       yield* write(cluster, "n1", { answer: 2 })
-      yield* pass("50 millis")
+      yield* TestClock.adjust("50 millis")
       assert.include(
         JSON.stringify(cluster.sent.filter(({ dest, src }) => src === "n1" && dest === "n2")),
         '"answer",2'
       )
       assert.deepStrictEqual(yield* read(cluster, "n2", "question", "answer"), [null, null])
       yield* cluster.heal
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       assert.deepStrictEqual(yield* read(cluster, "n2", "question", "answer"), [1, 2])
     })
   )
@@ -58,15 +57,15 @@ describe("replicated transactions", () => {
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start((id) => (id === "n0" ? Layer.provide(layer, ahead) : layer))
       yield* write(cluster, "n0", { x: "old" })
-      yield* pass("1 minute")
-      yield* way === "a snapshot" ? Effect.andThen(cluster.restart("n1"), pass("1 second")) : Effect.void
+      yield* TestClock.adjust("1 minute")
+      yield* way === "a snapshot" ? Effect.andThen(cluster.restart("n1"), TestClock.adjust("1 second")) : Effect.void
       assert.strictEqual(
         cluster.sent.some(({ body }) => body.type.startsWith("snapshot")),
         way === "a snapshot"
       )
       assert.deepStrictEqual(yield* read(cluster, "n1", "x"), ["old"])
       yield* write(cluster, "n1", { x: "new" })
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.deepStrictEqual([yield* read(cluster, "n0", "x"), yield* read(cluster, "n1", "x")], [["new"], ["new"]])
     })
   )
@@ -78,7 +77,7 @@ describe("replicated transactions", () => {
       yield* cluster.restart("n0")
       yield* write(cluster, "n0", { x: 0 })
       yield* write(cluster, "n1", { x: 1 })
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       assert.deepStrictEqual([yield* read(cluster, "n0", "x"), yield* read(cluster, "n1", "x")], [[1], [1]])
     })
   )
@@ -92,23 +91,23 @@ describe("replicated transactions", () => {
         yield* cluster.lose(({ dest, src }) => (src === "n1" && dest !== peer) || (dest === "n1" && src !== "n0"))
         yield* cluster.lose(({ dest, src }) => src !== "n1" && dest !== "n1")
         yield* write(cluster, "n1", { x })
-        yield* pass("100 millis")
+        yield* TestClock.adjust("100 millis")
         assert.deepStrictEqual(yield* read(cluster, peer, "x"), [x])
       })
       // Both incarnations of n1 continue from the time of this write, which is ahead, so their timestamps are equal.
       yield* write(cluster, "n0", { y: 0 })
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* writeOnlyTo("n2", "old")
       yield* cluster.crash("n1")
       yield* cluster.heal
       yield* cluster.isolate("n2")
       yield* cluster.restart("n1")
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       assert.deepStrictEqual(yield* read(cluster, "n1", "x", "y"), [null, 0])
       yield* writeOnlyTo("n3", "new")
 
       yield* cluster.heal
-      yield* pass("15 seconds")
+      yield* TestClock.adjust("15 seconds")
       for (const id of cluster.nodeIds) {
         assert.deepStrictEqual(yield* read(cluster, id, "x"), ["new"])
       }
@@ -120,7 +119,7 @@ describe("replicated transactions", () => {
       const cluster = yield* TestCluster.start(layer, { durability: "synced" })
       yield* cluster.ask("n0", '{"type":"txn","txn":[["w",1e16,5]]}')
       yield* cluster.ask("n0", '{"type":"txn","txn":[["w",1,6]]}')
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* cluster.isolate("n0")
       yield* cluster.restart("n0")
       assert.deepStrictEqual(yield* read(cluster, "n0", 1e16, 1), [5, 6])

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import { withAborts } from "../../../src/challenges/shared/AbortRate.ts"
 import { append, availableAppend } from "../../../src/challenges/append/challenge.ts"
 import { layer } from "../../../src/challenges/append/leaderless.ts"
@@ -8,7 +9,7 @@ import { fnv1a } from "../../../src/services/shared/hash.ts"
 import { clockAhead } from "../../support/services/clockAhead.ts"
 import { storedLog } from "../../support/services/raft/storedLog.ts"
 import { isError } from "../../support/services/replies.ts"
-import { pass, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
 const strategies = { ...append.strategies, ...availableAppend.strategies }
@@ -202,10 +203,10 @@ describe("totally available lists", () => {
       const { cluster, converge, read, run } = yield* start("leaderless", { durability: "memory" })
       yield* run("n0", ["append", "x", 2])
       yield* Effect.all([converge(), cluster.isolate("n2"), cluster.crash("n0"), cluster.crash("n1")])
-      yield* Effect.all([cluster.restart("n0"), cluster.restart("n1"), pass("2 seconds")])
+      yield* Effect.all([cluster.restart("n0"), cluster.restart("n1"), TestClock.adjust("2 seconds")])
       yield* run("n0", ["append", "x", 1])
 
-      yield* Effect.andThen(cluster.heal, pass("10 seconds"))
+      yield* Effect.andThen(cluster.heal, TestClock.adjust("10 seconds"))
       for (const id of cluster.nodeIds) {
         assert.deepStrictEqual(yield* read(id, "x"), [[1, 2]])
       }
@@ -219,7 +220,7 @@ describe("totally available lists", () => {
       })
       const elements = Array.range(1, 10)
       yield* cluster.ask("n0", { type: "txn", txn: elements.map((element) => ["append", "x", element]) })
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       const { txn } = yield* cluster.ask("n1", { type: "txn", txn: [["r", "x", null]] })
       assert.deepStrictEqual(txn, [["r", "x", elements]])
     })

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { layer } from "../../../src/challenges/g-set/replicated.ts"
 import { GrowOnlySet } from "../../../src/protocol/WorkloadCalls.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
 describe("the grow-only set", () => {
@@ -17,14 +17,14 @@ describe("the grow-only set", () => {
       yield* cluster.call("n0", GrowOnlySet.add, { element: { a: 1, b: 2 } })
       yield* cluster.call("n1", GrowOnlySet.add, { element: "right" })
       yield* cluster.call("n1", GrowOnlySet.add, { element: { b: 2, a: 1 } })
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.sameDeepMembers(yield* read("n0"), ["left", { a: 1, b: 2 }])
       assert.sameDeepMembers(yield* read("n2"), ["right", { a: 1, b: 2 }])
 
       // n1 loses its memory, and gets its own elements back from n2.
       yield* cluster.restart("n1")
       yield* cluster.heal
-      yield* pass("15 seconds")
+      yield* TestClock.adjust("15 seconds")
       for (const id of cluster.nodeIds) {
         assert.sameDeepMembers(yield* read(id), ["left", "right", { a: 1, b: 2 }])
       }

@@ -1,10 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Logger, Scheduler } from "effect"
+import { TestClock } from "effect/testing"
 import { linKv } from "../../../src/challenges/lin-kv/challenge.ts"
 import { KeyValue } from "../../../src/protocol/Services.ts"
 import { storedLog } from "../../support/services/raft/storedLog.ts"
 import { isError } from "../../support/services/replies.ts"
-import { settle, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
@@ -112,7 +113,7 @@ describe("a store over Raft", () => {
       yield* Effect.forEach(Array.range(0, defaultLimits.raftWaiters), write).pipe(
         Effect.provideService(Scheduler.PreventSchedulerYield, true)
       )
-      yield* settle
+      yield* TestClock.adjust(0)
       assert.lengthOf(
         node.sent.filter(({ body }) => body.type === "write_ok"),
         defaultLimits.raftWaiters + 1

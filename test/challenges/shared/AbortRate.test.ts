@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Random } from "effect"
+import { TestClock } from "effect/testing"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { withAborts } from "../../../src/challenges/shared/AbortRate.ts"
 import type { NodeProgram } from "../../../src/index.ts"
 import { isError } from "../../support/services/replies.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
 const all = challenges
@@ -43,7 +43,7 @@ describe("a transaction that aborts", () => {
       const committed = values.filter((_, key) => replies[key]!.type === "txn_ok")
       assert.strictEqual(committed.length + replies.filter(({ code }) => code === 30).length, values.length)
       assert.isTrue(committed.length > 0 && committed.length < values.length)
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       const read = JSON.stringify(yield* run(...values.map((_, key) => ["r", key, null])))
       const traces = JSON.stringify(cluster.sent) + cluster.nodeIds.map((id) => cluster.disk(id).readAll()).join()
       assert.deepStrictEqual(

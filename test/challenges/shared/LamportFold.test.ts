@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import * as logs from "../../../src/challenges/5-log/leaderless.ts"
 import * as lists from "../../../src/challenges/append/leaderless.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
 describe.each([
@@ -25,7 +25,7 @@ describe.each([
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { nodes: 3, durability: "synced" })
       yield* cluster.ask("n0", write(7))
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.deepStrictEqual(values(yield* cluster.ask("n0", read)), [7])
       yield* cluster.crash("n2")
       yield* cluster.restart("n0")
@@ -36,10 +36,10 @@ describe.each([
   it.effect("shows again a peer's write that it has shown just before its crash", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { durability: "synced" })
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* cluster.ask("n1", write(7))
       while (values(yield* cluster.ask("n0", read)).length === 0) {
-        yield* pass("10 millis")
+        yield* TestClock.adjust("10 millis")
       }
       yield* cluster.crash("n0")
       yield* cluster.crash("n1")

@@ -1,11 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Fiber, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import * as totalOrder from "../../../src/challenges/6-transactions/alternatives/totalOrder.ts"
 import * as datomic from "../../../src/challenges/append/datomic.ts"
 import { Reconnections } from "../../../src/services/kv/Store.ts"
 import type { TestBody, TestPeer } from "../../../src/services/transport/Transport.ts"
 import { isError } from "../../support/services/replies.ts"
-import { pass, settle, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import * as TestStore from "../../support/services/TestStore.ts"
 
@@ -68,7 +69,7 @@ describe.each([
       breakAfterWrite(outage)
       isError(yield* withTime(Fiber.join(yield* write), "5 seconds"), 0, "")
       reconnect()
-      yield* pass("10 seconds")
+      yield* TestClock.adjust("10 seconds")
       assert.deepStrictEqual([yield* read, appliedWrites(store)], [once, 2])
     })
   )
@@ -86,7 +87,7 @@ describe.each([
       const { breakAfterWrite, read, reconnect, run, write } = yield* start
       breakAfterWrite(isSilent)
       const writing = yield* write
-      yield* settle
+      yield* TestClock.adjust(0)
       // Enough batches to move that of n0 into a page of `total-order`.
       yield* withTime(Effect.forEach(Array.range(1, 40), (key) => run("n1", [f, key, key])))
       reconnect()
@@ -125,7 +126,7 @@ describe.each([
       const { behave, run, write } = yield* start
       behave((body, apply) => (body.type === "cas" ? Effect.delay(apply, "50 millis") : apply))
       const writing = yield* write
-      yield* withTime(Effect.andThen(settle, run("n1", [f, "x", 1])))
+      yield* withTime(Effect.andThen(TestClock.adjust(0), run("n1", [f, "x", 1])))
       assert.deepStrictEqual<unknown>((yield* withTime(Fiber.join(writing))).txn, [
         ["r", "x", once],
         [f, "x", 1]
@@ -142,7 +143,7 @@ describe("a batch that needs a value which the store has lost", () => {
       values.set(`"root of lists"`, { tree: "lost", batches: {} })
       isError(yield* cluster.ask("n0", { type: "txn", txn: [["r", "x", null]] }), 0, "")
       values.clear()
-      yield* pass("27 seconds")
+      yield* TestClock.adjust("27 seconds")
       assert.strictEqual((yield* cluster.ask("n0", { type: "txn", txn: [["r", "x", null]] })).type, "txn_ok")
     })
   )

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
+import { TestClock } from "effect/testing"
 import * as totalOrder from "../../../src/challenges/6-transactions/alternatives/totalOrder.ts"
 import * as datomic from "../../../src/challenges/append/datomic.ts"
 import type { TestPeer } from "../../../src/services/transport/Transport.ts"
 import { atOnce, charactersOf, withLimits } from "../../support/services/load.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import * as TestStore from "../../support/services/TestStore.ts"
 
@@ -35,7 +35,7 @@ describe("`total-order`", () => {
       const before = cluster.sent.length
       yield* atOnce([transact(cluster, ["r", 1, null])])
       yield* atOnce([transact(cluster, ["r", 1, null])])
-      yield* pass("50 seconds")
+      yield* TestClock.adjust("50 seconds")
       const [reply] = yield* atOnce([transact(cluster, ["r", 20, null])])
       assert.deepStrictEqual<unknown>(reply!.txn, [["r", 20, value]])
       assert.isBelow(charactersOf(cluster.sent.slice(before).filter(({ dest }) => dest === "n0")), 30 * value.length)

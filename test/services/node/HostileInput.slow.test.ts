@@ -14,7 +14,7 @@ import { isError } from "../../support/services/replies.ts"
 import { echo } from "../../support/services/testChallenges.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 import { brokenPipe, bytes, open, recording, request, textInput } from "../../support/services/TestStdio.ts"
-import { pass, settle, withTime } from "../../support/services/settle.ts"
+import { settle, withTime } from "../../support/services/settle.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const init = `{"src":"c0","dest":"n1","body":{"type":"init","msg_id":0,"node_id":"n1","node_ids":["n1"]}}\n`
@@ -237,7 +237,7 @@ describe("a stdout that is overfull", () => {
       const { drain, transport } = yield* overfull
       const attempt = Effect.timeoutOption(transport.send(request(1)), "300 millis")
       yield* Effect.forkChild(Effect.replicateEffect(attempt, 100))
-      yield* Effect.replicateEffect(pass("300 millis"), 99)
+      yield* Effect.replicateEffect(TestClock.adjust("300 millis"), 99)
       assert.strictEqual(yield* drain, 1)
     })
   )

@@ -1,10 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Fiber } from "effect"
+import { TestClock } from "effect/testing"
 import type { Message } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Lifecycle from "../../../src/services/node/Lifecycle.ts"
 import { Timers } from "../../../src/services/Timers.ts"
-import { pass, settle } from "../../support/services/settle.ts"
+import { settle } from "../../support/services/settle.ts"
 import { request } from "../../support/services/TestStdio.ts"
 import { defaultLimits, makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 
@@ -29,12 +30,12 @@ describe("a starting node", () => {
     Effect.gen(function* () {
       const { add, drain, handled, refused } = yield* makeStarting
       yield* add(1)
-      yield* pass("3999 millis")
+      yield* TestClock.adjust("3999 millis")
       yield* Effect.forEach([2, 3], add)
       assert.deepStrictEqual(refused, [])
-      yield* pass("1 millis")
+      yield* TestClock.adjust("1 millis")
       yield* Effect.andThen(drain, add(4))
-      yield* pass("10 seconds")
+      yield* TestClock.adjust("10 seconds")
       assert.deepStrictEqual({ handled, refused }, { handled: [2, 3, 4], refused: [[1, 11]] })
     })
   )
@@ -61,12 +62,12 @@ describe("a starting node", () => {
           makeLimits(sizes)
         )
         const adding = yield* Effect.forkChild(Effect.forEach([1, 2, 3, 4], add))
-        yield* pass("999 millis")
+        yield* TestClock.adjust("999 millis")
         assert.isUndefined(adding.pollUnsafe())
-        yield* pass("1 millis")
+        yield* TestClock.adjust("1 millis")
         assert.isDefined(adding.pollUnsafe())
         // The first two requests expire, which makes room again.
-        yield* pass("3 seconds")
+        yield* TestClock.adjust("3 seconds")
         yield* Effect.andThen(add(5), drain)
         assert.deepStrictEqual({ handled, refused }, { handled: [5], refused: [3, 4, 1, 2].map((id) => [id, 11]) })
       })

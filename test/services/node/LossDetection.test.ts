@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Clock, Context, Duration, Effect, Fiber, Layer, Schedule, Schema } from "effect"
+import { TestClock } from "effect/testing"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Rpc from "../../../src/protocol/Rpc.ts"
 import { type CallOptions, Node } from "../../../src/services/Node.ts"
@@ -7,7 +8,7 @@ import { decide, unknownReceiver, withReply, withResent } from "../../../src/ser
 import * as Policy from "../../../src/services/Policy.ts"
 import * as Deprecated from "../../../src/services/deprecated/InheritedRetries.ts"
 import { atOnce, atRate } from "../../support/services/load.ts"
-import { pass, settle, withTime } from "../../support/services/settle.ts"
+import { settle, withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 
@@ -104,7 +105,7 @@ describe("a call to a fake peer that ignores probes", () => {
   it.effect("resends a long request under an inherited schedule", () =>
     Effect.gen(function* () {
       const { put, texts } = yield* start
-      yield* pass("3 seconds")
+      yield* TestClock.adjust("3 seconds")
       yield* withTime(Deprecated.idempotent(put("x".repeat(20_000))))
       assert.strictEqual(texts(), 2)
     })
@@ -252,7 +253,7 @@ describe("a call with a schedule", () => {
     Effect.gen(function* () {
       const { cluster, transmissions } = yield* start(20_000)
       yield* Effect.forkChild(cluster.node("n0").call(Ping, { number: length }))
-      yield* pass("150 millis")
+      yield* TestClock.adjust("150 millis")
       yield* cluster.lose(({ body }) => body.type === "long" && transmissions() === 2)
       const [took] = yield* Effect.timed(cluster.call("n0", Ping, { number: length + 1 }))
       assert.isAtMost(Duration.toMillis(took), 1_000)

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { vi } from "vitest"
 import { Deferred, Effect, Fiber, Latch, Layer, Schedule, Sink, Stdio, Stream } from "effect"
+import { TestClock } from "effect/testing"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { Node } from "../../../src/services/Node.ts"
@@ -10,7 +11,10 @@ import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.
 import * as LogRecorder from "../../support/services/LogRecorder.ts"
 import { echo } from "../../support/services/testChallenges.ts"
 import { brokenPipe, bytes, line, recording, request, textInput } from "../../support/services/TestStdio.ts"
-import { pass, settle } from "../../support/services/settle.ts"
+import { settle } from "../../support/services/settle.ts"
+
+/** These nodes have no test transport, so the clock does not wait for their fibers. */
+const pass = (duration) => Effect.andThen(settle, TestClock.adjust(duration))
 
 /** A whole node between a stdin and a stdout. */
 const program = (stdio: Partial<Stdio.Stdio>, layer: NodeProgram.NodeLayer = echo) =>

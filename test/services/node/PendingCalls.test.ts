@@ -6,7 +6,7 @@ import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { makePendingCalls } from "../../../src/services/node/PendingCalls.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import { jumpingClock } from "../../support/services/jumpingClock.ts"
-import { pass, settle, withTime } from "../../support/services/settle.ts"
+import { settle, withTime } from "../../support/services/settle.ts"
 
 const Call = Schema.Struct({
   startsMillis: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 100 })),
@@ -106,7 +106,7 @@ describe("a call", () => {
           Effect.provideService(Clock.Clock, Object.assign(Object.create(clock), { sleep })),
           Effect.forkChild
         )
-      yield* pass("3200 millis")
+      yield* TestClock.adjust("3200 millis")
       assert.deepStrictEqual(sent, [0, 500, 2_000, 2_500, 3_000])
     })
   )

@@ -1,8 +1,9 @@
 /** A payload shares its body with the keys of the protocol, so a field with one of their names could be overwritten. */
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Layer, Schema } from "effect"
+import { TestClock } from "effect/testing"
 import { Node, NodeId, OneWay, Rpc, RpcError } from "../../../src/index.ts"
-import { pass, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 
@@ -58,7 +59,7 @@ describe("a field with the name of a reserved key", () => {
       )
       const cluster = yield* TestCluster.start(layer)
       yield* cluster.call("n1", Go, {})
-      yield* pass("10 millis")
+      yield* TestClock.adjust("10 millis")
       assert.deepStrictEqual(received, [{ [field]: 7 }])
     })
   )

@@ -1,10 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Layer, Schedule } from "effect"
+import { TestClock } from "effect/testing"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import * as Machine from "../../../src/services/raft/Machine.ts"
 import { Timers } from "../../../src/services/Timers.ts"
 import * as LogRecorder from "../../support/services/LogRecorder.ts"
-import { pass, settle, withTime } from "../../support/services/settle.ts"
+import { settle, withTime } from "../../support/services/settle.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 import { invariant } from "../../../src/services/shared/invariant.ts"
 
@@ -39,7 +40,7 @@ describe("a machine", () => {
       yield* Effect.andThen(machine.send("busy"), settle)
       assert.deepStrictEqual(yield* Effect.forEach(["a", "b", "c"], machine.offer), [true, true, false])
       const sending = yield* Effect.forkChild(machine.send("d"))
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.isUndefined(sending.pollUnsafe())
       yield* withTime(Fiber.join(sending))
     }).pipe(Effect.provide(Timers.layer))
@@ -64,7 +65,7 @@ describe("a machine", () => {
       })
       yield* machine.startTimer("ring", Schedule.spaced(100), "replaced")
       yield* machine.startTimer("ring", Schedule.spaced(200), "b")
-      yield* pass(500)
+      yield* TestClock.adjust(500)
       yield* machine.stopTimer("ring")
       yield* withTime(Effect.sleep("7 seconds"))
       assert.deepStrictEqual({ done, names }, { done: ["b 1", "b 2", "b 1", "b 2"], names: ["ring", "ring"] })

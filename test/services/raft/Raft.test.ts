@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Duration, Effect, Exit, Fiber, Layer, Schema, SchemaGetter } from "effect"
+import { TestClock } from "effect/testing"
 import { maxJsonDepth, maxLineLength } from "../../../src/protocol/Limits.ts"
 import { Node } from "../../../src/services/Node.ts"
 import * as Policy from "../../../src/services/Policy.ts"
@@ -9,7 +10,7 @@ import { Storage } from "../../../src/services/storage/Storage.ts"
 import type { StorageLog } from "../../../src/services/storage/LogFile.ts"
 import { StorageError } from "../../../src/services/storage/StorageError.ts"
 import { Timers } from "../../../src/services/Timers.ts"
-import { pass, settle, withTime } from "../../support/services/settle.ts"
+import { settle, withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import { storedLog } from "../../support/services/raft/storedLog.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
@@ -273,7 +274,7 @@ describe("a node", () => {
       const items = Array.range(1, 1_100)
       yield* cluster.isolate("n2")
       // The leader keeps the entries for a follower until it has been silent for a while.
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       yield* withTime(Effect.forEach(items, (item) => submit("n0", item), { concurrency: "unbounded" }))
       yield* cluster.heal
       assert.strictEqual(yield* withTime(upToDate("n2")), "ok")
@@ -322,7 +323,7 @@ describe("a node's disk", () => {
       const { submit } = yield* start({ nodes, durability: "synced", around: breakable(() => isBroken) })
       isBroken = true
       const waiting = yield* inBackground(submit("n0", "a"))
-      yield* pass("300 millis")
+      yield* TestClock.adjust("300 millis")
       assert.isUndefined(waiting.pollUnsafe())
       isBroken = false
       assert.strictEqual(yield* withTime(Fiber.join(waiting)), 1)
@@ -407,10 +408,10 @@ describe("the local copy of a node with a new disk", () => {
       let isBroken = true
       const around = (join: Join, id: string) => (id === "n2" ? breakable(() => isBroken)(join) : join)
       const { lists, submit } = yield* start({ durability: "synced", around })
-      yield* Effect.andThen(withTime(submit("n0", "a")), pass("1 second"))
+      yield* Effect.andThen(withTime(submit("n0", "a")), TestClock.adjust("1 second"))
       assert.deepStrictEqual([lists["n1"], lists["n2"]], [["a"], []])
       isBroken = false
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       assert.deepStrictEqual(lists["n2"], ["a"])
     })
   )

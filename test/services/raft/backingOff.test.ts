@@ -1,8 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import * as linKv from "../../../src/challenges/lin-kv/raft.ts"
 import { Node } from "../../../src/services/Node.ts"
-import { pass, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
 /** A cluster in which the requests of the follower n2 to the leader are lost while `link.isDown`. */
@@ -21,7 +22,7 @@ const start = Effect.gen(function* () {
   const cluster = yield* TestCluster.start(layer, { nodes: 3 })
   const { ask } = cluster.node("n2")
   yield* withTime(ask({ type: "write", key: 0, value: 0 }))
-  yield* pass("1 second")
+  yield* TestClock.adjust("1 second")
   return { ask, link }
 })
 
@@ -36,7 +37,7 @@ describe("a follower whose requests do not reach the leader", () => {
       const { ask, link } = yield* start
       link.isDown = true
       yield* Effect.forkScoped(ask(request))
-      yield* pass("2100 millis")
+      yield* TestClock.adjust("2100 millis")
       assert.deepStrictEqual(gapsOf(link.lostAt), [...Array.from({ length: 10 }, () => 100), 200, 400, 400])
     })
   )
@@ -46,12 +47,12 @@ describe("a follower whose requests do not reach the leader", () => {
       const { ask, link } = yield* start
       link.isDown = true
       yield* Effect.forkScoped(ask({ type: "write", key: 0, value: 1 }))
-      yield* pass("2100 millis")
+      yield* TestClock.adjust("2100 millis")
       link.isDown = false
       yield* withTime(ask({ type: "read", key: 0 }))
       link.isDown = true
       link.lostAt.length = 0
-      yield* pass("650 millis")
+      yield* TestClock.adjust("650 millis")
       assert.deepStrictEqual(gapsOf(link.lostAt), [100, 100, 100])
     })
   )

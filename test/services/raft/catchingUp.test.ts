@@ -1,10 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Fiber, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import * as log from "../../../src/challenges/5-log/alternatives/raft.ts"
 import * as linKv from "../../../src/challenges/lin-kv/raft.ts"
 import { Node } from "../../../src/services/Node.ts"
 import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
-import { pass, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
 describe("a follower that needs a snapshot", () => {
@@ -122,7 +123,7 @@ describe("a node of the logs over Raft that restarts with its disk", () => {
 
       yield* cluster.heal
       assert.deepInclude(yield* cluster.ask(id, poll), { msgs: { k: [[0, 7]] } })
-      yield* Effect.andThen(cluster.cut("n0", "n1"), pass("5 seconds"))
+      yield* Effect.andThen(cluster.cut("n0", "n1"), TestClock.adjust("5 seconds"))
       assert.deepInclude(yield* cluster.ask(id, list), { offsets: { k: 0 } })
     })
   )

@@ -1,8 +1,8 @@
 /** Follows the steps of `docs/raft.md` for replacing a disk, and shows the loss that they prevent. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { Ledger, layerOf } from "../../support/services/ledger.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
 const start = Effect.map(
@@ -15,7 +15,7 @@ const start = Effect.map(
   })
 )
 
-const election = pass("4 seconds")
+const election = TestClock.adjust("4 seconds")
 
 describe("a node of Raft with a replaced disk", () => {
   it.effect("catches up while all other nodes run, so all disks can be replaced in turn", () =>

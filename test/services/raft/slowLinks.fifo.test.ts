@@ -1,10 +1,11 @@
 /** Raft with long values, on links that carry a megabyte a second and lose nothing. */
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Layer, Logger, Queue } from "effect"
+import { TestClock } from "effect/testing"
 import * as linKv from "../../../src/challenges/lin-kv/raft.ts"
 import { Node } from "../../../src/services/Node.ts"
 import { makeLimits, NodeLimits, type Sizes } from "../../../src/services/shared/NodeLimits.ts"
-import { pass, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
 /** The messages of this node wait in a queue that the node cannot see, and leave at 1,000 characters a millisecond. */
@@ -156,7 +157,7 @@ describe("a command that takes longer than an election timeout to cross a link",
       const { cluster, write } = yield* start("each link")
       yield* cluster.lose(({ body }) => JSON.stringify(body).length > 1_000_000)
       yield* Effect.forkChild(write("n0", 1, 1_800_000))
-      yield* Effect.andThen(pass("50 millis"), cluster.crash("n0"))
+      yield* Effect.andThen(TestClock.adjust("50 millis"), cluster.crash("n0"))
       yield* withTime(Effect.sleep("3 seconds"))
       assert.strictEqual(yield* withTime(write("n1", 2, 1)), "write_ok")
     })
@@ -175,7 +176,7 @@ describe.each([50_000, 200_000])("a follower that needs a snapshot, on links of 
       }
       yield* other === "down" ? cluster.crash("n1") : Effect.void
       yield* cluster.restart("n2")
-      yield* pass(`${Math.ceil((1.2 * count * length) / speed) + 3} seconds`)
+      yield* TestClock.adjust(`${Math.ceil((1.2 * count * length) / speed) + 3} seconds`)
       assert.strictEqual((yield* cluster.ask("n2", { type: "read", key: count })).type, "read_ok")
       const parts = cluster.sent
         .filter(({ body }) => body.type === "lin-kv InstallSnapshot")

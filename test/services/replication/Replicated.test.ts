@@ -1,11 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Layer, Option, Result, Schema } from "effect"
+import { TestClock } from "effect/testing"
 import { Node } from "../../../src/services/Node.ts"
 import * as CausalOrder from "../../../src/services/replication/CausalOrder.ts"
 import * as Flush from "../../../src/services/replication/Flush.ts"
 import * as Replicated from "../../../src/services/replication/Replicated.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
-import { pass, withTime } from "../../support/services/settle.ts"
+import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
 type Numbers = ReadonlyArray<number>
@@ -47,7 +48,7 @@ describe("a replicated fold", () => {
       yield* add("n0", 1)
       assert.deepStrictEqual([yield* at("n0").get, yield* at("n1").get], [[1], []])
       yield* withTime(at("n1").changed)
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       assert.deepStrictEqual([yield* at("n0").get, yield* at("n1").get], [[1], [-1]])
     })
   )
@@ -59,7 +60,7 @@ describe("a replicated fold", () => {
       assert.isTrue(Exit.hasDies(yield* Effect.exit(at("n0").modify(() => assert.fail("thrown")))))
       assert.isTrue(Exit.hasDies(yield* Effect.exit(add("n0", 0.5))))
       yield* add("n0", 1)
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.deepStrictEqual([yield* at("n0").get, yield* at("n1").get], [[1], [1]])
     })
   )
@@ -95,9 +96,9 @@ describe("a replicated fold", () => {
     Effect.gen(function* () {
       const atFlush = { isWanted: (all: Numbers) => all.includes(1) && !all.includes(2), make: () => 2 }
       const { add, at } = yield* start((id) => (id === "n1" ? { ...set, atFlush } : set))
-      yield* pass("10 seconds")
+      yield* TestClock.adjust("10 seconds")
       yield* add("n0", 1)
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.deepStrictEqual(yield* at("n0").get, [1, 2])
       assert.deepStrictEqual(yield* at("n1").get, [1, 2])
     })
@@ -110,10 +111,10 @@ describe("a replicated fold", () => {
         retire: (all, { incarnation }) => insert(all, -incarnation),
         settle: (all, logs) => insert(all, logs[1]!.incarnation)
       }))
-      yield* pass("20 seconds")
+      yield* TestClock.adjust("20 seconds")
       const before = (yield* at("n1").origin).incarnation
       yield* cluster.restart("n1")
-      yield* pass("20 seconds")
+      yield* TestClock.adjust("20 seconds")
       assert.sameMembers([...(yield* at("n0").get)], [before, -before, (yield* at("n1").origin).incarnation])
       assert.strictEqual(yield* at("n1").restarts, 1)
     })
@@ -169,7 +170,7 @@ describe("a fold in causal order", () => {
         states
           .get(id)!
           .submit((causal, log) => [undefined, Option.some({ after: CausalOrder.causes(causal, log), number })])
-          .pipe(Effect.andThen(pass("2 seconds")))
+          .pipe(Effect.andThen(TestClock.adjust("2 seconds")))
       yield* Effect.all([add("n0", -1), add("n1", 2), add("n0", 3)])
       assert.deepStrictEqual((yield* states.get("n1")!.peek).state, [-1, 2, 3])
       assert.deepStrictEqual((yield* states.get("n2")!.peek).state, [2, 3])

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Schedule } from "effect"
+import { TestClock } from "effect/testing"
 import * as Flush from "../../../src/services/replication/Flush.ts"
 import * as RepairPolicy from "../../../src/services/replication/RepairPolicy.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as Cluster from "../../support/services/replication/Cluster.ts"
 
 const topologies = { direct: Topology.direct, star: Topology.star, tree: Topology.tree(2), ring: Topology.ring }
@@ -41,7 +41,7 @@ describe("Replication", () => {
           yield* cluster.cut([0], [1, 2])
           const seq = yield* cluster.append(0, 1)
           const before = cluster.messages()
-          yield* pass("20 seconds")
+          yield* TestClock.adjust("20 seconds")
           assert.isAtMost(cluster.messages() - before, 90)
           yield* cluster.heal
           yield* cluster.append(1, 1)
@@ -60,9 +60,9 @@ describe("Replication", () => {
         yield* cluster.append(0, 1)
         yield* Effect.sleep("1 second")
         assert.strictEqual(cluster.messages() - first, 4)
-        yield* pass("60 seconds")
+        yield* TestClock.adjust("60 seconds")
         const before = cluster.messages()
-        yield* pass("50 seconds")
+        yield* TestClock.adjust("50 seconds")
         // Each node sends one message every four seconds.
         assert.closeTo(cluster.messages() - before, 62, 10)
       })
@@ -73,7 +73,7 @@ describe("Replication", () => {
     Cluster.run({ size: 2, flush: Flush.after("30 seconds") }, (cluster) =>
       Effect.gen(function* () {
         yield* cluster.append(0, 1)
-        yield* pass("29 seconds")
+        yield* TestClock.adjust("29 seconds")
         assert.deepStrictEqual(cluster.replicas[1]!.replication.version, [0, 0])
         yield* Effect.sleep("2 seconds")
         assert.deepStrictEqual(cluster.replicas[1]!.replication.version, [1, 0])
@@ -99,12 +99,12 @@ describe("Replication", () => {
   it.effect("still repairs a loss when a finite schedule of comparisons has ended", () =>
     Cluster.run({ size: 2, repair: { ...RepairPolicy.standard, quiet: Schedule.duration("1 second") } }, (cluster) =>
       Effect.gen(function* () {
-        yield* pass("10 seconds")
+        yield* TestClock.adjust("10 seconds")
         yield* cluster.cut([0], [1])
         yield* cluster.append(0, 1)
-        yield* pass("10 seconds")
+        yield* TestClock.adjust("10 seconds")
         yield* cluster.heal
-        yield* pass("10 seconds")
+        yield* TestClock.adjust("10 seconds")
         assert.deepStrictEqual(Cluster.deliveredOf(cluster.replicas[1]!, "n0"), [1])
       })
     )
@@ -115,7 +115,7 @@ describe("Replication", () => {
       Effect.gen(function* () {
         yield* cluster.cut([0], [1])
         yield* cluster.append(0, 1)
-        yield* Effect.andThen(pass("10 millis"), cluster.heal)
+        yield* Effect.andThen(TestClock.adjust("10 millis"), cluster.heal)
         yield* cluster.append(0, 2)
         yield* Effect.sleep("100 millis")
         assert.deepStrictEqual(Cluster.deliveredOf(cluster.replicas[1]!, "n0"), [1, 2])

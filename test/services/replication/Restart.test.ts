@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
+import { TestClock } from "effect/testing"
 import * as Flush from "../../../src/services/replication/Flush.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as Cluster from "../../support/services/replication/Cluster.ts"
 
 const star = { size: 5, topology: Topology.star, flush: Flush.onGrid("200 millis", "50 millis") }
@@ -70,7 +70,7 @@ describe("Replication, when a node crashes", () => {
           yield* cluster.cut([4], [0, 1, 2, 3])
           yield* appendAll(cluster, [0, 1], 1)
           yield* cluster.crash(0)
-          yield* pass("10 seconds")
+          yield* TestClock.adjust("10 seconds")
           yield* cluster.heal
           yield* cluster.restart(0)
           assert.strictEqual(yield* cluster.append(1, 10), 10)
@@ -79,7 +79,7 @@ describe("Replication, when a node crashes", () => {
           yield* Effect.sleep("100 millis")
           assert.strictEqual(yield* cluster.append(0, 101), 1)
           yield* cluster.confirm(0, 1)
-          yield* pass("10 seconds")
+          yield* TestClock.adjust("10 seconds")
           const old = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]
           assert.deepStrictEqual(Cluster.deliveredOf(replicas[0]!, "n0"), old)
           assert.deepStrictEqual(Cluster.deliveredOf(replicas[0]!, "n1"), [...old, 10])
@@ -89,7 +89,7 @@ describe("Replication, when a node crashes", () => {
               [...old, 100, 101]
             )
           }
-          yield* pass("60 seconds")
+          yield* TestClock.adjust("60 seconds")
           assert.deepStrictEqual(yield* Cluster.retained(cluster), [0, 0, 0, 0, 0])
 
           // Sequence numbers count from its restart.

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import * as broadcast from "../../../src/challenges/3-broadcast/replicated.ts"
 import * as registers from "../../../src/challenges/6-transactions/replicated.ts"
 import { Broadcast, Txn } from "../../../src/protocol/WorkloadCalls.ts"
@@ -7,7 +8,6 @@ import { Flush, Topology } from "../../../src/replication.ts"
 import type { Reported } from "../../../src/services/replication/replica/Gossip.ts"
 import { packedCauses } from "../../../src/services/replication/shell/PackedCauses.ts"
 import { atRate } from "../../support/services/load.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
 const direct = Layer.provide(broadcast.base, [Topology.layer(Topology.direct), Flush.layer(Flush.immediately)])
@@ -16,7 +16,7 @@ describe("in a large cluster", () => {
   it.effect("a push has all counts for one peer only, and still reveals the loss of the push before it", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(direct, { nodes: 10 })
-      yield* Effect.andThen(pass("10 seconds"), cluster.isolate("n1"))
+      yield* Effect.andThen(TestClock.adjust("10 seconds"), cluster.isolate("n1"))
       const before = cluster.sent.length
       yield* cluster.call("n1", Broadcast.broadcast, { message: 1 })
       const pushes = cluster.sent.slice(before)
@@ -28,7 +28,7 @@ describe("in a large cluster", () => {
 
       yield* cluster.heal
       yield* cluster.call("n1", Broadcast.broadcast, { message: 2 })
-      yield* pass("400 millis")
+      yield* TestClock.adjust("400 millis")
       for (const id of cluster.nodeIds) {
         assert.deepStrictEqual(yield* cluster.call(id, Broadcast.read, {}), { messages: [1, 2] })
       }
@@ -39,7 +39,7 @@ describe("in a large cluster", () => {
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(registers.layer, { nodes: 10 })
       yield* atRate(10, "100 millis", (index) => cluster.node(`n${index}`).ask({ type: "txn", txn: [["w", 0, index]] }))
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.deepStrictEqual(yield* cluster.call("n1", Txn.txn, { txn: [["r", 0, null]] }), { txn: [["r", 0, 9]] })
       assert.notInclude(JSON.stringify(cluster.sent), `"after":[[`)
     })

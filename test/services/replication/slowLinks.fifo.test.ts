@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Layer, Option, Schema } from "effect"
+import { TestClock } from "effect/testing"
 import * as Rpc from "../../../src/protocol/Rpc.ts"
 import { Node } from "../../../src/services/Node.ts"
 import * as Flush from "../../../src/services/replication/Flush.ts"
@@ -7,7 +8,6 @@ import * as Replicated from "../../../src/services/replication/Replicated.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
 import type { Sizes } from "../../../src/services/shared/NodeLimits.ts"
 import { atOnce, atRate, charactersOf, withLimits } from "../../support/services/load.ts"
-import { pass } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import * as OneReplica from "../../support/services/replication/OneReplica.ts"
 
@@ -44,7 +44,7 @@ const start = Effect.fnUntraced(function* ({
     Layer.provide(layer, [Topology.layer(topology), Flush.layer(Flush.after("50 millis"))]),
     { speed: 5 * length, settings: withLimits({ messageCharacters: 2.5 * length, ...sizes }), ...options }
   )
-  yield* pass("1 second")
+  yield* TestClock.adjust("1 second")
   let added = 0
   const add = (id: string) =>
     Effect.suspend(() => cluster.node(id).ask({ type: "add", value: String(added++).padEnd(length) }))
@@ -64,7 +64,7 @@ describe("replication on slow links", () => {
     Effect.gen(function* () {
       const cluster = yield* start({ durability })
       yield* cluster.burst("n0", 50)
-      yield* pass("12 seconds")
+      yield* TestClock.adjust("12 seconds")
       assert.strictEqual(yield* cluster.count("n1"), 50)
       assert.isBelow(cluster.valuesSentTo("n1"), 52)
     })
@@ -75,9 +75,9 @@ describe("replication on slow links", () => {
       const cluster = yield* start()
       yield* cluster.lose(({ body }) => JSON.stringify(body).includes(`"0 `))
       yield* cluster.burst("n0", 20)
-      yield* pass("100 millis")
+      yield* TestClock.adjust("100 millis")
       yield* cluster.heal
-      yield* pass("8 seconds")
+      yield* TestClock.adjust("8 seconds")
       assert.strictEqual(yield* cluster.count("n1"), 20)
       assert.isBelow(cluster.valuesSentTo("n1"), 23)
     })
@@ -101,7 +101,7 @@ describe("replication on slow links", () => {
       const cluster = yield* start({ sizes: { unconfirmedItems: 40 } })
       yield* cluster.isolate("n1")
       yield* cluster.burst("n0", 39)
-      yield* pass("100 millis")
+      yield* TestClock.adjust("100 millis")
       const before = cluster.sent.length
       yield* atRate(12, "100 millis", () => cluster.add("n0"))
       const pushes = cluster.sent.slice(before).filter(({ body }) => JSON.stringify(body).length > length)
@@ -114,10 +114,10 @@ describe("replication on slow links", () => {
       const cluster = yield* start({ nodes: 4 })
       yield* cluster.isolate("n3")
       yield* cluster.burst("n0", 40)
-      yield* pass("10 seconds")
+      yield* TestClock.adjust("10 seconds")
       yield* cluster.heal
       const before = cluster.sent.length
-      yield* pass("15 seconds")
+      yield* TestClock.adjust("15 seconds")
       assert.strictEqual(yield* cluster.count("n3"), 40)
       assert.isBelow(cluster.valuesSentTo("n3", before), 44)
     })
@@ -127,7 +127,7 @@ describe("replication on slow links", () => {
     Effect.gen(function* () {
       const cluster = yield* start({ nodes: 3, topology: Topology.star, speed: length })
       yield* cluster.burst("n2", 20)
-      yield* pass("30 seconds")
+      yield* TestClock.adjust("30 seconds")
       assert.deepStrictEqual([yield* cluster.count("n0"), yield* cluster.count("n1")], [20, 20])
       assert.isBelow(charactersOf(cluster.sent.filter(({ src }) => src === "n2")), 44 * length)
     })
@@ -138,10 +138,10 @@ describe("replication on slow links", () => {
       const cluster = yield* start({ speed: length / 3, sizes: { retainedItems: 4, snapshotMillis: 5_000 } })
       yield* cluster.isolate("n1")
       yield* cluster.burst("n0", 20)
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* cluster.heal
       const before = cluster.sent.length
-      yield* pass("100 seconds")
+      yield* TestClock.adjust("100 seconds")
       assert.strictEqual(yield* cluster.count("n1"), 20)
       assert.isBelow(cluster.valuesSentTo("n1", before), 30)
     })
@@ -151,10 +151,10 @@ describe("replication on slow links", () => {
     Effect.gen(function* () {
       const cluster = yield* start({ nodes: 3, sizes: { messageCharacters: 100 * length } })
       yield* cluster.burst("n0", 100)
-      yield* pass("30 seconds")
+      yield* TestClock.adjust("30 seconds")
       yield* cluster.restart("n1")
       yield* atRate(22, "1 second", (second) => cluster.add(second % 2 === 0 ? "n0" : "n2"))
-      yield* pass("3 seconds")
+      yield* TestClock.adjust("3 seconds")
       assert.strictEqual(yield* cluster.count("n1"), 122)
       const parts = cluster.sent.filter(({ body }) => body.type === "snapshot of set_ok")
       assert.isBelow(charactersOf(parts), 103 * length)
@@ -166,11 +166,11 @@ describe("replication on slow links", () => {
       const cluster = yield* start({ speed: Infinity, latency: "100 millis", sizes: { retainedItems: 4 } })
       yield* cluster.isolate("n1")
       yield* cluster.burst("n0", 512)
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* cluster.heal
       yield* cluster.restart("n1")
       // Eight parts in each round trip would take more than six seconds.
-      yield* pass("2500 millis")
+      yield* TestClock.adjust("2500 millis")
       assert.strictEqual(yield* cluster.count("n1"), 512)
     })
   )
@@ -180,10 +180,10 @@ describe("replication on slow links", () => {
       const cluster = yield* start({ speed: Infinity, latency, sizes: { retainedItems: 4 } })
       yield* cluster.isolate("n1")
       yield* cluster.burst("n0", 128)
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* cluster.heal
       yield* cluster.restart("n1")
-      yield* pass(10 * 2 * latency)
+      yield* TestClock.adjust(10 * 2 * latency)
       assert.strictEqual(yield* cluster.count("n1"), 128)
     })
   )
@@ -193,7 +193,7 @@ describe("replication on slow links", () => {
       const cluster = yield* start({ sizes: { retainedItems: 4 } })
       yield* cluster.isolate("n1")
       yield* cluster.burst("n0", 30)
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* cluster.heal
       yield* atRate(25, "1 second", () => cluster.add("n0"))
       assert.strictEqual(yield* cluster.count("n1"), 55)
@@ -212,9 +212,9 @@ describe("the items that a node keeps for a peer that is away", () => {
       const cluster = yield* start({ sizes: { retainedCharacters: 10 * length } })
       yield* cluster.isolate("n1")
       yield* cluster.burst("n0", count)
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* cluster.heal
-      yield* pass("10 seconds")
+      yield* TestClock.adjust("10 seconds")
       assert.strictEqual(yield* cluster.count("n1"), count)
       assert.strictEqual(
         cluster.sent.some(({ body }) => body.type === "snapshot of set"),

@@ -8,11 +8,12 @@
  * yield* cluster.call("n0", Broadcast.broadcast, { message: 7 })
  * yield* cluster.restart("n0")
  * yield* cluster.heal
- * yield* pass("5 seconds")
+ * yield* TestClock.adjust("5 seconds")
  * assert.deepStrictEqual(yield* cluster.call("n1", Broadcast.read, {}), { messages: [7] })
  * ```
  */
 import { Clock, Duration, Effect, Exit, Layer, Logger, Scope } from "effect"
+import { TestClock } from "effect/testing"
 import type { Body, Message } from "../../../src/protocol/Message.ts"
 import type { AnyRpc, Reply, Request } from "../../../src/protocol/Rpc.ts"
 import type { RpcError } from "../../../src/protocol/RpcError.ts"
@@ -21,7 +22,7 @@ import * as Lifecycle from "../../../src/services/node/Lifecycle.ts"
 import { Durability, type DurabilityLevel, StorageOfNode } from "../../../src/services/storage/Storage.ts"
 import { HasFakePeers } from "../../../src/services/TestHooks.ts"
 import type { TestBody, TestPeer } from "../../../src/services/transport/Transport.ts"
-import { pass, withTime } from "./settle.ts"
+import { withTime } from "./settle.ts"
 import * as TestDisk from "./TestDisk.ts"
 import type { Options as NodeOptions } from "../../../src/services/node/TestNode.ts"
 import * as TestNode from "./TestNode.ts"
@@ -189,7 +190,7 @@ export const start = Effect.fnUntraced(function* (
     replaceDisk: (id) => Effect.map(crash(id), () => void disks.set(id, TestDisk.make())),
     restart: Effect.fnUntraced(function* (id, options) {
       yield* crash(id)
-      yield* pass("20 millis")
+      yield* TestClock.adjust("20 millis")
       return yield* withTime((yield* run(id, options?.nodeIds)).init)
     })
   }

@@ -1,8 +1,9 @@
 /** Puts a `TestCluster` under load, and measures what its nodes send. */
 import { Array, type Duration, Effect, Fiber, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import type { Message } from "../../../src/protocol/Message.ts"
 import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
-import { pass, withTime } from "./settle.ts"
+import { withTime } from "./settle.ts"
 
 /** Starts `count` requests, one after each `gap`, whatever the replies. Returns all results. */
 export const atRate = Effect.fnUntraced(function* <A>(
@@ -11,7 +12,7 @@ export const atRate = Effect.fnUntraced(function* <A>(
   request: (index: number) => Effect.Effect<A>
 ) {
   const fibers = yield* Effect.forEach(Array.range(0, count - 1), (index) =>
-    Effect.tap(Effect.forkChild(request(index)), pass(gap))
+    Effect.tap(Effect.forkChild(request(index)), TestClock.adjust(gap))
   )
   return yield* withTime(Fiber.joinAll(fibers))
 })

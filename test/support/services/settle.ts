@@ -23,10 +23,6 @@ let settling = 0
 
 const maxTurns = 1_000_000
 
-/** Advances the clock, and lets all fibers run before and afterwards. */
-export const pass = (duration: Duration.Input): Effect.Effect<void> =>
-  settle.pipe(Effect.andThen(TestClock.adjust(duration)), Effect.andThen(settle))
-
 /** Runs an effect, and advances the clock in steps of 10 ms until it ends. Dies if it takes longer than `limit`. */
 export const withTime = Effect.fnUntraced(function* <A, E, R>(
   effect: Effect.Effect<A, E, R>,

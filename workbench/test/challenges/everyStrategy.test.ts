@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
+import { TestClock } from "effect/testing"
 import { usesDurability, withSamples } from "../../plan/Challenges.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Durability } from "../../../src/services/storage/Storage.ts"
 import { Storage, StorageOfNode } from "../../../src/services/storage/Storage.ts"
-import { pass } from "../../../test/support/services/settle.ts"
 import * as TestNode from "../../../test/support/services/TestNode.ts"
 import * as TestStore from "../../../test/support/services/TestStore.ts"
 import { official, run } from "../support/challenges/runs.ts"
@@ -41,7 +41,7 @@ describe.each(challenges)("the strategies of $id", (challenge) => {
         const { peer } = TestStore.make()
         const node = yield* TestNode.run(strategy.layer, { settings, peers: { "seq-kv": peer, "lin-kv": peer } })
         yield* Effect.forkScoped(node.init, { startImmediately: true })
-        yield* pass("1 second")
+        yield* TestClock.adjust("1 second")
         assert.strictEqual(isUsed, usesDurability(strategy))
       })
   )

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
-import { pass, withTime } from "../../../test/support/services/settle.ts"
+import { TestClock } from "effect/testing"
+import { withTime } from "../../../test/support/services/settle.ts"
 import * as TestCluster from "../../../test/support/services/TestCluster.ts"
 import { Raft } from "../../../src/raft.ts"
 import { observing, snapshotsWithoutSessions, staleReads } from "./released/raftStep.ts"
@@ -22,7 +23,7 @@ const start = Effect.fnUntraced(function* (step) {
   })
   const layer = (id) => Layer.provide(Layer.effectDiscard(join(id)), Layer.succeed(Raft.StepOfServer, step))
   const cluster = yield* TestCluster.start(layer, { nodes: 3, durability: "synced" })
-  yield* pass("200 millis")
+  yield* TestClock.adjust("200 millis")
   return { cluster, nodes }
 })
 
@@ -38,7 +39,7 @@ const delaysOf = Effect.fnUntraced(function* (node: number, timer: string, step:
     return step(server, event, now)
   })
   yield* cutOff === undefined ? Effect.void : cluster.isolate(cutOff)
-  yield* pass("5 seconds")
+  yield* TestClock.adjust("5 seconds")
   return times.slice(-3).map((time, index) => Math.round(time - times.at(index - 4)!))
 })
 
@@ -81,9 +82,9 @@ describe("the delays of a replacement of Raft.StepOfServer", () => {
         return standard(server, event, now)
       })
       const hasAskedForVotes = () => cluster.sent.some(({ body }) => body.type === "sum RequestVote")
-      yield* pass("2700 millis")
+      yield* TestClock.adjust("2700 millis")
       assert.isFalse(hasAskedForVotes())
-      yield* pass("200 millis")
+      yield* TestClock.adjust("200 millis")
       assert.isTrue(hasAskedForVotes())
     })
   )
@@ -127,7 +128,7 @@ describe("a replacement of Raft.StepOfServer", () => {
       const { cluster, nodes } = yield* start(snapshotsWithoutSessions)
       yield* cluster.crash("n2")
       // The leader keeps the entries for a follower until it has been silent for a while.
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       yield* Effect.forEach([1, 2, 3, 4, 5, 6, 7, 8], nodes.n0.add)
       yield* cluster.restart("n2")
       assert.strictEqual(yield* nodes.n2.read, 36)

@@ -5,7 +5,7 @@ import { layer } from "../../../../src/challenges/2-unique-ids/other-authors/seq
 import * as TestNode from "../../../support/services/TestNode.ts"
 import * as TestStore from "../../../support/services/TestStore.ts"
 import type { TestPeer } from "../../../../src/services/transport/Transport.ts"
-import { settle, withTime } from "../../../support/services/settle.ts"
+import { withTime } from "../../../support/services/settle.ts"
 import { UniqueIds } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
 
@@ -34,7 +34,6 @@ describe("unique ids by sequence", () => {
         Array.from({ length: 15 }, (_, i) => nodes[i % 3]!),
         (node) => Effect.forkChild(node.ask({ type: "generate" }), { startImmediately: true })
       )
-      yield* settle
       yield* TestClock.adjust("5 seconds")
       const replies = yield* Fiber.joinAll(asking)
       assert.deepStrictEqual(
@@ -52,7 +51,6 @@ describe("unique ids by sequence", () => {
         Effect.map(store.peer(message), (reply) => (message.body.type === "cas" ? undefined : reply))
       )
       const asking = yield* Effect.forkChild(node!.ask({ type: "generate" }), { startImmediately: true })
-      yield* settle
       yield* TestClock.adjust("5 seconds")
       assert.deepInclude(yield* Fiber.join(asking), { type: "error", code: 0 })
     })

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Random } from "effect"
+import { TestClock } from "effect/testing"
 import { challenge3b } from "../../../../src/challenges/3-broadcast/challenge.ts"
 import { Broadcast } from "../../../../src/protocol.ts"
-import { pass } from "../../../support/services/settle.ts"
 import type { TestCluster } from "../../../support/services/TestCluster.ts"
 import { read, startInLine } from "../../../support/challenges/3-broadcast/line.ts"
 
@@ -21,10 +21,10 @@ describe("a published design of broadcast", () => {
   it.effect("repeats a value every second until a neighbour acknowledges it: acked-flood", () =>
     Effect.gen(function* () {
       const cluster = yield* start("acked-flood", (src) => src === "n1")
-      yield* pass("3500 millis")
+      yield* TestClock.adjust("3500 millis")
       assert.strictEqual(count(cluster, "tell", "n0", "n1"), 4)
       yield* cluster.heal
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       assert.deepStrictEqual([count(cluster, "tell", "n0", "n1"), count(cluster, "tell", "n0", "n2")], [5, 0])
     })
   )
@@ -32,9 +32,9 @@ describe("a published design of broadcast", () => {
   it.effect("floods a value at once, and syncs only with neighbours every second: flood-sync", () =>
     Effect.gen(function* () {
       const cluster = yield* start("flood-sync")
-      yield* pass("100 millis")
+      yield* TestClock.adjust("100 millis")
       assert.deepStrictEqual(yield* read(cluster, "n2"), [7])
-      yield* pass("3400 millis")
+      yield* TestClock.adjust("3400 millis")
       assert.deepStrictEqual([count(cluster, "tell", "n0", "n1"), count(cluster, "tell", "n0", "n2")], [1 + 3, 0])
     })
   )
@@ -42,10 +42,10 @@ describe("a published design of broadcast", () => {
   it.effect("forwards each value from its backup, and acknowledges a sync every three seconds: primary-backup", () =>
     Effect.gen(function* () {
       const cluster = yield* start("primary-backup")
-      yield* pass("100 millis")
+      yield* TestClock.adjust("100 millis")
       const backup = cluster.sent.find(({ body }) => body.type === "entrust")!.dest
       assert.strictEqual(count(cluster, "tell", backup, backup === "n1" ? "n2" : "n1"), 1)
-      yield* pass("9400 millis")
+      yield* TestClock.adjust("9400 millis")
       assert.deepStrictEqual([count(cluster, "sync", "n0", "n2"), count(cluster, "sync_ok", "n2", "n0")], [3, 3])
     })
   )
@@ -56,7 +56,7 @@ describe("a published design of broadcast", () => {
       for (const message of Array.range(10, 69)) {
         yield* cluster.call("n0", Broadcast.broadcast, { message })
         yield* cluster.call("n2", Broadcast.broadcast, { message: -message })
-        yield* pass("100 millis")
+        yield* TestClock.adjust("100 millis")
       }
       const batches = ["n0", "n2"].map((id) => count(cluster, "tell", id, "n1"))
       assert.isTrue(

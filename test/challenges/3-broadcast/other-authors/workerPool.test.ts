@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { layer } from "../../../../src/challenges/3-broadcast/other-authors/workerPool.ts"
 import { Broadcast } from "../../../../src/protocol/WorkloadCalls.ts"
-import { pass } from "../../../support/services/settle.ts"
 import { read, startInLine } from "../../../support/challenges/3-broadcast/line.ts"
 
 describe("the worker pool", () => {
@@ -12,12 +12,12 @@ describe("the worker pool", () => {
       const tells = () => cluster.sent.filter(({ body }) => body.type === "tell").length
       yield* cluster.cut("n0", "n1")
       yield* cluster.call("n0", Broadcast.broadcast, { message: 7 })
-      yield* pass("490 millis")
+      yield* TestClock.adjust("490 millis")
       assert.strictEqual(tells(), 1)
       yield* cluster.heal
-      yield* pass("220 millis")
+      yield* TestClock.adjust("220 millis")
       assert.deepStrictEqual(yield* read(cluster, "n1"), [7])
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       assert.strictEqual(tells(), 2)
     })
   )
@@ -29,7 +29,7 @@ describe("the worker pool", () => {
       for (let message = 0; message < 50; message++) {
         yield* cluster.call("n1", Broadcast.broadcast, { message })
       }
-      yield* pass("300 millis")
+      yield* TestClock.adjust("300 millis")
       assert.lengthOf(yield* read(cluster, "n2"), 50)
     })
   )

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
+import { TestClock } from "effect/testing"
 import { layer } from "../../../../src/challenges/4-counter/alternatives/broadcastCas.ts"
 import { Counter } from "../../../../src/protocol/WorkloadCalls.ts"
-import { pass } from "../../../support/services/settle.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
 
 describe("a counter with a copy for each node in the store", () => {
@@ -22,7 +22,7 @@ describe("a counter with a copy for each node in the store", () => {
       yield* cluster.cut("n1", "seq-kv")
       assert.isTrue(Option.isNone(yield* Effect.timeoutOption(cluster.restart("n1"), "1 second")))
       yield* cluster.call("n0", Counter.add, { delta: 3 })
-      yield* pass("10 seconds")
+      yield* TestClock.adjust("10 seconds")
       assert.deepStrictEqual(yield* cluster.call("n2", Counter.read, {}), { value: 3 })
     })
   )

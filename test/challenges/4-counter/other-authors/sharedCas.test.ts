@@ -1,9 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import * as sharedCas from "../../../../src/challenges/4-counter/other-authors/sharedCas.ts"
 import { Counter } from "../../../../src/protocol/WorkloadCalls.ts"
 import { isError } from "../../../support/services/replies.ts"
-import { pass, withTime } from "../../../support/services/settle.ts"
+import { withTime } from "../../../support/services/settle.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
 import * as TestNode from "../../../support/services/TestNode.ts"
 import * as TestStore from "../../../support/services/TestStore.ts"
@@ -37,7 +38,7 @@ describe("a counter in one shared key", () => {
         peers: { n1: () => Effect.sync(() => replies.shift()), "seq-kv": TestStore.make().peer }
       })
       yield* node.call(Counter.add, { delta: 1 })
-      yield* pass("10 seconds")
+      yield* TestClock.adjust("10 seconds")
       assert.strictEqual(node.sent.filter(({ dest }) => dest === "n1").length, 2)
     })
   )

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { layer } from "../../../../src/challenges/4-counter/other-authors/sharedTotals.ts"
 import { Counter } from "../../../../src/protocol.ts"
 import type { TestPeer } from "../../../../src/services/transport/Transport.ts"
-import { pass } from "../../../support/services/settle.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
 import * as TestStore from "../../../support/services/TestStore.ts"
 
@@ -25,7 +25,7 @@ describe("a counter with shared totals", () => {
       const cluster = yield* TestCluster.start(layer("grow-only"), { peers: { "seq-kv": stale } })
       yield* cluster.call("n0", Counter.add, { delta: 3 })
       assert.deepStrictEqual(yield* cluster.call("n1", Counter.read, {}), { value: 0 })
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.deepStrictEqual(yield* cluster.call("n1", Counter.read, {}), { value: 3 })
     })
   )

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { layer } from "../../../../src/challenges/5-log/alternatives/replicated.ts"
 import type { TestBody } from "../../../../src/services/transport/Transport.ts"
 import { askWithTime } from "../../../support/services/askWithTime.ts"
 import { isError } from "../../../support/services/replies.ts"
-import { pass } from "../../../support/services/settle.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
 import * as TestNode from "../../../support/services/TestNode.ts"
 import { keyOf } from "../../../support/challenges/5-log/keyOf.ts"
@@ -58,7 +58,7 @@ describe("the owner of a replicated log", () => {
       yield* cluster.restart("n0")
       isError(yield* cluster.ask("n0", forward), 11, "just started")
       yield* cluster.heal
-      yield* pass("5 seconds")
+      yield* TestClock.adjust("5 seconds")
       assert.strictEqual((yield* cluster.ask("n0", forward)).type, "forward_send_ok")
     })
   )

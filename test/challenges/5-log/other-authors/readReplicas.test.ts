@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { layer } from "../../../../src/challenges/5-log/other-authors/readReplicas.ts"
 import { Kafka } from "../../../../src/protocol.ts"
-import { pass } from "../../../support/services/settle.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
 
 /** A leader with two records and a commit, and a replica that has received them. */
@@ -11,7 +11,7 @@ const start = Effect.gen(function* () {
   const commit = (id: string, offset: number) => cluster.call(id, Kafka.commit_offsets, { offsets: { k: offset } })
   yield* Effect.forEach(["a", "b"], (msg) => cluster.call("n0", Kafka.send, { key: "k", msg }))
   yield* commit("n0", 0)
-  yield* pass("200 millis")
+  yield* TestClock.adjust("200 millis")
   const shown = Effect.gen(function* () {
     const { msgs } = yield* cluster.call("n1", Kafka.poll, { offsets: { k: 0 } })
     const { offsets } = yield* cluster.call("n1", Kafka.list_committed_offsets, { keys: ["k"] })
@@ -27,10 +27,10 @@ describe("a read replica", () => {
       yield* cluster.cut("n0", "n1")
       yield* cluster.call("n0", Kafka.send, { key: "k", msg: "c" })
       yield* commit("n0", 2)
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.deepStrictEqual(yield* shown, { records: ["a", "b"], committed: 0 })
       yield* cluster.heal
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.deepStrictEqual(yield* shown, { records: ["a", "b", "c"], committed: 2 })
     })
   )
@@ -49,7 +49,7 @@ describe("a read replica", () => {
       const { cluster, shown } = yield* start
       yield* cluster.call("n0", Kafka.send, { key: "k", msg: "c" })
       yield* cluster.lose(({ body }) => body.type === "update_ok")
-      yield* pass("2 seconds")
+      yield* TestClock.adjust("2 seconds")
       assert.deepStrictEqual((yield* shown).records, ["a", "b", "c"])
     })
   )
@@ -58,7 +58,7 @@ describe("a read replica", () => {
     Effect.gen(function* () {
       const { cluster, shown } = yield* start
       yield* cluster.restart("n1")
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.deepStrictEqual(yield* shown, { records: ["a", "b"], committed: 0 })
     })
   )

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Random } from "effect"
+import { TestClock } from "effect/testing"
 import * as replicated from "../../../../src/challenges/3-broadcast/replicated.ts"
 import { Broadcast } from "../../../../src/protocol/WorkloadCalls.ts"
 import { Flush, Topology } from "../../../../src/replication.ts"
 import { atRate } from "../../../support/services/load.ts"
-import { pass } from "../../../support/services/settle.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
 
 const layer = Layer.provide(replicated.base, [Topology.layer(Topology.direct), Flush.layer(Flush.immediately)])
@@ -20,7 +20,7 @@ describe("an item whose push was lost", () => {
         atRate(count, "250 millis", (index) =>
           cluster.node(`n${1 + (index % 2)}`).ask({ type: "broadcast", message: [count, index] })
         )
-      yield* Effect.all([pass("1 second"), load(8), cluster.crash(down), cluster.isolate(writer)])
+      yield* Effect.all([TestClock.adjust("1 second"), load(8), cluster.crash(down), cluster.isolate(writer)])
       yield* cluster.call(writer, Broadcast.broadcast, { message: "lost" })
       yield* Effect.andThen(cluster.heal, load(26))
       for (const id of ["n1", "n2"]) {
@@ -37,12 +37,12 @@ describe("an idle cluster in which most nodes stay down", () => {
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { nodes })
       const live = cluster.nodeIds.slice(-Math.max(2, nodes / 3))
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* Effect.forEach(cluster.nodeIds.slice(0, -live.length), cluster.crash)
       yield* cluster.isolate(live[0])
       yield* cluster.call(live[0], Broadcast.broadcast, { message: "lost" })
-      yield* pass(`${seconds} seconds`)
-      yield* Effect.andThen(cluster.heal, pass("10 seconds"))
+      yield* TestClock.adjust(`${seconds} seconds`)
+      yield* Effect.andThen(cluster.heal, TestClock.adjust("10 seconds"))
       for (const id of live) {
         assert.deepStrictEqual(yield* cluster.call(id, Broadcast.read, {}), { messages: ["lost"] })
       }
@@ -52,13 +52,13 @@ describe("an idle cluster in which most nodes stay down", () => {
   it.effect("asks at most nine peers at a time, however many are silent", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { nodes: 15 })
-      yield* Effect.andThen(pass("1 second"), Effect.forEach(cluster.nodeIds.slice(1), cluster.crash))
+      yield* Effect.andThen(TestClock.adjust("1 second"), Effect.forEach(cluster.nodeIds.slice(1), cluster.crash))
       yield* cluster.call("n0", Broadcast.broadcast, { message: "alone" })
-      yield* pass("10 seconds")
+      yield* TestClock.adjust("10 seconds")
       const counts = []
       for (let second = 0; second < 20; second++) {
         const before = cluster.sent.length
-        yield* pass("1 second")
+        yield* TestClock.adjust("1 second")
         counts.push(cluster.sent.length - before)
       }
       assert.oneOf(Math.max(...counts), [8, 9])

@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Layer, Option, Schema } from "effect"
+import { TestClock } from "effect/testing"
 import * as Rpc from "../../../../src/protocol/Rpc.ts"
 import { Node } from "../../../../src/services/Node.ts"
 import * as Flush from "../../../../src/services/replication/Flush.ts"
 import * as Replicated from "../../../../src/services/replication/Replicated.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
-import { pass } from "../../../support/services/settle.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
 
 const Add = Rpc.make("add", { request: { count: Schema.Int } })
@@ -38,13 +38,13 @@ describe("a node that catches up", () => {
       const cluster = yield* TestCluster.start(
         Layer.provide(Layer.effectDiscard(node), [Topology.layer(Topology.direct), Flush.layer(Flush.after(50))])
       )
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       yield* cluster.cut("n0", "n1")
       yield* cluster.call("n0", Add, { count: 2_500 })
-      yield* pass("100 millis")
+      yield* TestClock.adjust("100 millis")
       yield* cluster.heal
       const before = cluster.sent.length
-      yield* Effect.replicateEffect(pass("500 millis"), 20)
+      yield* Effect.replicateEffect(TestClock.adjust("500 millis"), 20)
 
       assert.strictEqual(seen.at(-1), 2_500)
       assert.isAtMost(Math.max(...Array.zipWith(seen, seen.slice(1), (earlier, later) => later - earlier)), 100)

@@ -1,12 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Schema } from "effect"
+import { TestClock } from "effect/testing"
 import { Node } from "../../../../src/services/Node.ts"
 import * as Flush from "../../../../src/services/replication/Flush.ts"
 import * as Replication from "../../../../src/services/replication/Replication.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
 import { Storage } from "../../../../src/services/storage/Storage.ts"
 import { Timers } from "../../../../src/services/Timers.ts"
-import { pass, settle } from "../../../support/services/settle.ts"
+import { settle } from "../../../support/services/settle.ts"
 import * as TestNode from "../../../support/services/TestNode.ts"
 
 const options = {
@@ -35,7 +36,7 @@ describe("the shell of a replica", () => {
       yield* settle
       yield* Fiber.interrupt(appending)
       isBlocked = false
-      yield* pass("1 second")
+      yield* TestClock.adjust("1 second")
       assert.deepInclude(
         sent.find(({ ask }) => ask === "always"),
         { runs: [[0, 0, [7]]] } as never
@@ -51,7 +52,7 @@ describe("the shell of a replica", () => {
       const replication = Replication.make({ ...options, flush: Flush.after("1 second") })
       const { append } = yield* Effect.provide(replication, [node, stopped, Storage.layerNone])
       yield* append(7)
-      yield* pass("1 minute")
+      yield* TestClock.adjust("1 minute")
       assert.strictEqual(sent, 1, "only the request of its start")
     })
   )
