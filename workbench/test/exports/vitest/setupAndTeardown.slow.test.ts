@@ -240,3 +240,38 @@ for (const [sequence, names] of Object.entries(sequences)) {
     )
   })
 }
+
+const leftovers = `
+import { open as openFile, readFile } from "node:fs/promises"
+import { afterAll } from "vitest"
+note("started")
+
+const uses = { readFile, open: (path) => openFile(path).then((file) => file.close()) }
+for (const [name, use] of Object.entries(uses)) {
+  // The test does not await the file, because the search would take a slow disk for a hang.
+  it.effect(name, () => Effect.andThen(Effect.sync(() => void use("user.test.ts")), ifLost(hang)), 2000)
+}
+
+for (const [name, hook] of Object.entries({ afterEach, afterAll })) {
+  const { log } = console
+  describe(name, () => {
+    beforeEach(() => void vi.spyOn(console, "log").mockImplementation(() => {}))
+    hook(() => void vi.restoreAllMocks())
+    it("spies until " + name, () => run(programs.fails[0]))
+  })
+  it("prints after " + name, () => assert.strictEqual(console.log, log))
+}
+`
+
+layer(resultsOf(prelude + leftovers, "npx vitest run"), options)("the search of glomers/fibers", (it) => {
+  it.effect.each(["readFile", "open"])("does not take a closed file for pending I/O: %s", (name) =>
+    Effect.map(resultOf(name), ({ errors }) => assert.match(errors.join(), repetitions["hangs with a seed"]))
+  )
+
+  it.effect.each(["afterEach", "afterAll"])("leaves the real console.log if %s removes a spy", (hook) =>
+    Effect.gen(function* () {
+      assert.match((yield* resultOf(`spies until ${hook}`)).errors.join(), race)
+      assert.strictEqual((yield* resultOf(`prints after ${hook}`)).status, "passed")
+    })
+  )
+})

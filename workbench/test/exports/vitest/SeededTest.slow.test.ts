@@ -1,0 +1,70 @@
+import { assert, layer } from "@effect/vitest"
+import { Effect, Struct } from "effect"
+import { options, resultOf, resultsOf } from "../../support/exports/vitest/userProject.ts"
+import { root } from "../../support/sourceFiles.ts"
+
+/** Each entry of `glomers/vitest` defines a test that runs `program`. */
+const entries = {
+  simulated: `it.simulated(name, program, { timeout })`,
+  cluster: `it.cluster(name, echo, { size: 1, timeout }, () => program)`,
+  simulate: `
+    const node = Layer.merge(echo, Layer.effectDiscard(Effect.forkScoped(program)))
+    it.simulate(name, node, { workload: "echo", nodeCount: 1, timeLimit: "1 day", timeout })`,
+  runners: `it.runners(name, Layer.empty, { runners: 1, timeout }, () => program)`
+}
+
+/** The ways in which a program outlasts the time of its test. */
+const delays = {
+  "ticks for ever": `Effect.forever(Effect.sleep(1))`,
+  "waits under withLive": `TestClock.withLive(Effect.andThen(Effect.promise(() => teardown.promise), visit))`,
+  "cannot be interrupted": `Effect.promise(() => teardown.promise).pipe(
+    TestClock.withLive, Effect.andThen(visit), Effect.uninterruptible)`,
+  "waits for a real timer": `Effect.promise(() => {
+    const timer = setInterval(() => {}, 1000)
+    return teardown.promise.then(() => clearInterval(timer))
+  })`
+}
+
+const cases = Struct.keys(entries).flatMap((entry) => Struct.keys(delays).map((delay) => [entry, delay] as const))
+
+const prelude = `
+import { Effect, Layer } from "effect"
+import { TestClock } from "effect/testing"
+import { appendFileSync } from "node:fs"
+import { setTimeout } from "node:timers/promises"
+import { afterAll, afterEach, describe } from "vitest"
+import { layer as echo } from "${root}/src/challenges/1-echo/echo.ts"
+import { it } from "${root}/workbench/exports/vitest.ts"
+// Otherwise it.runners loads this module within the time of its first test.
+import "${root}/workbench/exports/effect-cluster/Application.ts"
+
+const timeout = 2000
+afterAll(() => setTimeout(100))
+`
+
+const tests = cases.map(
+  ([entry, delay]) => `
+describe("a suite", () => {
+  const name = "${entry} ${delay}"
+  const teardown = Promise.withResolvers()
+  let prefix = ""
+  afterEach(() => {
+    prefix = "not set up: "
+    teardown.resolve()
+  })
+  const visit = Effect.sync(() => appendFileSync("runs", prefix + name + "\\n"))
+  const program = visit.pipe(Effect.andThen(${delays[delay]}), Effect.andThen(visit))
+  ${entries[entry]}
+})`
+)
+
+layer(resultsOf([prelude, ...tests].join("\n"), "npx vitest run"), options)("a test whose time runs out", (it) => {
+  it.effect.each(cases)("names its seed, and does not run after its teardown: it.%s %s", ([entry, delay]) =>
+    Effect.gen(function* () {
+      const { errors, runs } = yield* resultOf(`${entry} ${delay}`)
+      assert.strictEqual((yield* resultOf(`not set up: ${entry} ${delay}`)).runs, 0, "runs without the set-up")
+      assert.isAbove(runs, 0)
+      assert.match(errors.join(), /\nThe time ran out during seed 1\.\nTo run it again: .*GLOMERS_SEED=1 /)
+    })
+  )
+})
