@@ -3,6 +3,7 @@
  * statistics there, and missing one of those explains nothing. The format of values is unknown, so words are compared.
  */
 import type { Anomaly } from "../checkers/Verdict.ts"
+import { toNumber } from "../data/JsonValue.ts"
 import { entries } from "../record/History.ts"
 import type { Run } from "./IndexedRun.ts"
 import type { Proof } from "./Proof.ts"
@@ -22,7 +23,8 @@ export const staleRead = ({ finding }: Anomaly, proof: Proof, misses: ReadonlyAr
   const mends = (gain: number) =>
     finding?.kind === "final-read-unacceptable" &&
     finding.expected.some(
-      ([low, high]) => Number(low) - gain <= Number(finding.returned) && Number(finding.returned) <= Number(high) - gain
+      ([low, high]) =>
+        Number(low) - gain <= toNumber(finding.returned) && toNumber(finding.returned) <= Number(high) - gain
     )
   const isMentioned = mentionsOf(proof)
   return misses.findIndex(
@@ -42,7 +44,7 @@ export const overwrite = ({ calls, workload: { added } }: Run, { finding }: Anom
     finding?.kind === "final-read-unacceptable" &&
     amounts.every((amount) => amount >= 0) &&
     finding.expected.length > 0 &&
-    finding.expected.every(([, high]) => Number(finding.returned) > Number(high))
+    finding.expected.every(([, high]) => toNumber(finding.returned) > Number(high))
   const [isMentioned, most] = [mentionsOf(proof), sum(amounts.map(Math.abs))]
   const counts = (word: string) => (added === undefined ? isMentioned(word) : !isTooHigh && Number(word) <= most)
   return (basis: unknown, replaced: unknown, written: unknown): boolean =>

@@ -143,6 +143,10 @@ export const historyFile = Effect.fnUntraced(function* (run: StoredRun) {
     if (report !== undefined && TestReport.isUnjudged(report.results)) {
       return yield* cannotRun(`${folder} was interrupted before its history was stored`)
     }
+    if (names.includes("jepsen.log")) {
+      const log = path.join(folder, "jepsen.log")
+      return yield* cannotRun(`${folder} is a run of Maelstrom without a history: look for the reason in ${log}`)
+    }
     const hint = names.includes("latest") ? `; the last run is ${path.join(folder, "latest")}` : ""
     const expected = "expected a history.jsonl, history.edn or history.txt"
     return yield* cannotRun(

@@ -113,6 +113,42 @@ layer(NodeServices.layer)("a history", (it) => {
     })
   )
 
+  const counted = [...call("add", 50), ...call("read", null, 50)]
+
+  it.effect.each(["50.0", "50.00", "5e1", "5.0E+1"])("of a counter may spell 50 as %s in any entry", (spelled) =>
+    Effect.gen(function* () {
+      for (const workload of ["g-counter", "pn-counter"] as const) {
+        for (const places of [[0], [1], [3], [0, 1], [0, 1, 3]]) {
+          const lines = counted.map((line, place) => (places.includes(place) ? line.replace("50", spelled) : line))
+          assert.deepStrictEqual(yield* load(lines.join("\n"), workload), yield* load(counted.join("\n"), workload))
+        }
+      }
+    })
+  )
+
+  it.effect.each(["2.5", "9007199254740993", "-9007199254740993", "1e+30", "1e999"])(
+    "of a counter is refused if it adds %s, unless that addition has failed",
+    (amount) =>
+      Effect.gen(function* () {
+        const invocation = counted[0]!.replace("50", amount)
+        for (const type of ["ok", "info"]) {
+          assert.strictEqual(
+            yield* refusal([invocation, entry(type, "add")], "pn-counter"),
+            `:2: expected the addition of an integer of at most 53 bits, found ${amount}`
+          )
+        }
+        assert.lengthOf(yield* load([invocation, entry("fail", "add")].join("\n"), "pn-counter"), 2)
+      })
+  )
+
+  it.effect.each(["final?", "Final?"])("of a counter may mark its final reads with %s in JSON", (key) =>
+    Effect.gen(function* () {
+      const lines = counted.map((line, place) => line.replace("{", `{"${key}":${place >= 2},`))
+      const marks = (yield* load(lines.join("\n"), "g-counter")).map(({ final }) => final === true)
+      assert.deepStrictEqual(marks, [false, false, true, true])
+    })
+  )
+
   it.effect("that is not in UTF-8 is refused with the first such line", () =>
     Effect.gen(function* () {
       const text = [...call("broadcast", 1), ...lost].join("\n")

@@ -42,6 +42,17 @@ layer(NodeServices.layer, { excludeTestServices: true })("a stored run", (it) =>
     })
   )
 
+  it.effect.each(["", "/jepsen.log"])("of Maelstrom without a history points to its log, as run%s", (suffix) =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryDirectory
+      yield* (yield* FileSystem.FileSystem).writeFileString(`${folder}/jepsen.log`, "Test crashed!\n")
+      assert.strictEqual(
+        (yield* Effect.flip(judgeStored(yield* StoredRun.open(folder + suffix)))).message,
+        `${folder} is a run of Maelstrom without a history: look for the reason in ${folder}/jepsen.log`
+      )
+    })
+  )
+
   it.effect("of version 2 opens whole, and is printed with all its keys", () =>
     Effect.gen(function* () {
       const { format: _format, ...before } = yield* jsonIn(released)
