@@ -29,6 +29,22 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
+  it.effect("leaves its compiled code for the next start, even if it is killed as under Maelstrom", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const cache = yield* fileSystem.makeTempDirectoryScoped()
+      const node = yield* start(["node", "1"], { env: { NODE_COMPILE_CACHE: cache } })
+      yield* node.write(init)
+      yield* node.message
+      yield* node.signal("SIGKILL")
+      yield* node.ending
+      const names = yield* fileSystem.readDirectory(cache, { recursive: true })
+      const entries = yield* Effect.forEach(names, (name) => fileSystem.stat(`${cache}/${name}`))
+      // Only the node's own bundle compiles to this size.
+      assert.isAbove(Math.max(...entries.map(({ size }) => Number(size))), 100_000)
+    }).pipe(Effect.provide(NodeFileSystem.layer))
+  )
+
   it.effect("accepts a strategy in either form", () =>
     Effect.forEach([["--strategy", "snowflake"], ["--strategy=snowflake"]], (flags) =>
       Effect.gen(function* () {
