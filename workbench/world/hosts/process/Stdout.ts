@@ -156,8 +156,8 @@ export class Unfinished {
     if (!this.#printed) {
       return this.#isRestart
         ? "has printed nothing on stdout since its restart"
-        : "has printed nothing on stdout: either its code that replies is not reached, or its output is buffered and " +
-            "has to be flushed after each message"
+        : "has printed nothing on stdout: it starts too slowly, its code that replies is not reached, " +
+            "or its output is buffered and has to be flushed after each message"
     }
     const begin = `${this.#begin}${this.#length > this.#begin.length ? "…" : ""}`
     return this.#length === 0

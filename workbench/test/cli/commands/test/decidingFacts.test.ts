@@ -15,9 +15,9 @@ const test = Effect.fnUntraced(function* (program: string, line: string) {
 })
 
 layer(NodeServices.layer, { excludeTestServices: true })("glomers", (it) => {
-  it.effect("names both causes if a node prints nothing", () =>
+  it.effect("names the possible causes if a node prints nothing", () =>
     Effect.map(test("no-dispatch.mjs", "1"), ({ stderr }) =>
-      assert.include(stderr, "either its code that replies is not reached, or its output is buffered")
+      assert.include(stderr, "it starts too slowly, its code that replies is not reached, or its output is buffered")
     )
   )
 

@@ -38,7 +38,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers test --bin", (
       assert.strictEqual(
         stderr,
         "glomers: challenge 1, seed 0: n0 did not answer init: no reply to init from n0 within 10s; " +
-          "it has printed nothing on stdout: either its code that replies is not reached, or its output is buffered and has to be flushed after each message\n"
+          "it has printed nothing on stdout: it starts too slowly, its code that replies is not reached, or its output is buffered and has to be flushed after each message\n"
       )
     })
   )

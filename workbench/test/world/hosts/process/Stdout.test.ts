@@ -81,7 +81,7 @@ describe("ProcessOutput", () => {
 
   it("reports output that is not yet a complete line", () => {
     const nothing =
-      "has printed nothing on stdout: either its code that replies is not reached, or its output is buffered and has to be flushed after each message"
+      "has printed nothing on stdout: it starts too slowly, its code that replies is not reached, or its output is buffered and has to be flushed after each message"
     assert.strictEqual(new Unfinished(true).complaint(), "has printed nothing on stdout since its restart")
     assert.deepStrictEqual(complaintsOf("", '{"a"', ":1}", "\n", "{}\n{", "}\n{}\n"), [
       nothing,
