@@ -19,6 +19,8 @@ export interface Language {
   /** The command that builds the program, if it has to be built. */
   readonly build?: string
   readonly bin: string
+  /** The command that bundles the program for a faster start, and the program that it writes. */
+  readonly bundled?: { readonly build: string; readonly bin: string }
   /** The command that builds the program with a race detector, and the program that it builds. */
   readonly withRaceDetector?: { readonly build: string; readonly bin: string }
   /** The file with the handlers to fill in. */
@@ -41,6 +43,7 @@ export const languages = {
     simulated: () => ["npm install", "npm test"],
     build: "npm install",
     bin: "./main.ts",
+    bundled: { build: "node bundle.mjs", bin: "bundle/main.mjs" },
     handlers: "node.ts",
     reply: (field) =>
       // The only call that every node answers.

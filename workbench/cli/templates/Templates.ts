@@ -26,8 +26,8 @@ export const fillIn = (template: string, language: Language, challenge: Challeng
 export const isUntouched = Effect.fn("isUntouched")(function* (program: string, challenge: Challenge) {
   const { readFileString } = yield* FileSystem.FileSystem
   const path = yield* Path.Path
-  // Cargo builds into a subfolder of the project.
-  const folder = path.dirname(program).replace(/(^|[\\/])target[\\/].*/, "")
+  // Cargo and the bundler of the TypeScript template build into a subfolder of the project.
+  const folder = path.dirname(program).replace(/(^|[\\/])(target[\\/].*|bundle$)/, "")
   const isSame = Effect.fnUntraced(
     function* ([lang, language]: readonly [string, Language]) {
       const handlers = yield* readFileString(path.join(folder, language.handlers))

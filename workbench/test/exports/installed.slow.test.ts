@@ -14,7 +14,8 @@ import { temporaryDirectory } from "../support/cli/Printed.ts"
 import * as Process from "../support/cli/Process.ts"
 import * as Markdown from "../support/docs/Markdown.ts"
 import * as NatsServer from "../../testbed/NatsServer.ts"
-import { run } from "../support/Sources.ts"
+import { systemNode } from "../../testbed/systemNode.ts"
+import { ending, run } from "../support/Sources.ts"
 import { isShortGate } from "../support/sweep.ts"
 import { hasLockStep } from "../support/world/guests/lockstep/probes.ts"
 import * as Packed from "../support/exports/Packed.ts"
@@ -53,7 +54,7 @@ class Project extends Context.Service<Project, { readonly tarball: string; reado
         })
       )
       const peers = versioned("effect", "@effect/platform-node", "@effect/vitest", "vitest")
-      yield* run(folder, "npm", ...install, tarball, ...peers, ...versioned("typescript", "@types/node"))
+      yield* run(folder, "npm", ...install, tarball, ...peers, ...versioned("typescript", "@types/node", "rolldown"))
       for (const id of ofWorkloads) {
         yield* run(folder, "node_modules/.bin/glomers", "init", id, `written/${id}`, "--lang", "ts")
       }
@@ -102,6 +103,35 @@ const subproject = Effect.fnUntraced(function* (prefix: string) {
 
 const writeProgram = (file: string, code: string) =>
   FileSystem.FileSystem.use((fileSystem) => fileSystem.writeFileString(file, code, { mode: 0o755 }))
+
+/** A new project for challenge 1, with the last command of its README's section "As processes". */
+const echoProject = Effect.gen(function* () {
+  const fileSystem = yield* FileSystem.FileSystem
+  const folder = yield* fileSystem.makeTempDirectoryScoped({ directory: (yield* Project).folder, prefix: "bundled" })
+  yield* run(folder, "node", "../node_modules/glomers/dist/glomers.mjs", "init", "1", "--lang", "ts")
+  const [, command] = /(.*)\n```\n\n## More/.exec(yield* fileSystem.readFileString(`${folder}/README.md`))!
+  // The node opens a log, because the code of a disk is loaded on first use.
+  const template = (yield* fileSystem.readFileString(`${folder}/node.ts`))
+    .replace("{ Effect }", "{ Effect, Schema }")
+    .replace("{ Node }", "{ Node, Storage }")
+    .replace("const node =", 'yield* (yield* Storage).open("log", Schema.Int)\n$&')
+  const handler = "Effect.succeed(request)"
+  return {
+    folder,
+    handlerLine: template.split(handler)[0]!.split("\n").length,
+    setHandler: (code: string) => fileSystem.writeFileString(`${folder}/node.ts`, template.replace(handler, code)),
+    test: Effect.map(
+      ending({}, folder, "sh", "-c", `${command} --time-limit 1 -- --durability synced --data-dir data`),
+      ({ output }) => output
+    )
+  }
+})
+
+/** Loads the bundle in the working directory, and prints the files whose source maps Node has read. */
+const printMappedFiles = `import { findSourceMap } from "node:module"
+await import("./main.mjs")
+const files = ["libraries.mjs", "node.mjs"].filter((file) => findSourceMap(import.meta.resolve("./" + file)))
+process.stdout.write(files.join(), () => process.exit())`
 
 const mainOfCounter = `#!/usr/bin/env node
 import { NodeRuntime } from "glomers"
@@ -279,6 +309,48 @@ it("is loaded", () => {})`
       const flags = ["--node-count", "3", "--time-limit", "2", "--bin", "./main.ts"]
       assert.match(yield* run(folder, "npx", "--no", "glomers", "test", "3b", ...flags), /^3b .* valid /m)
     })
+  )
+
+  it.effect("writes a README whose command tests a bundle of the current handlers, and never an old bundle", () =>
+    Effect.gen(function* () {
+      const { setHandler, test } = yield* echoProject
+      assert.match(yield* test, /^1 .* valid /m)
+      yield* setHandler('Effect.succeed({ echo: "wrong" })')
+      const wrong = yield* test
+      assert.match(wrong, /^1 .* invalid /m)
+      assert.include(wrong, "bundle/main.mjs runs as processes")
+      yield* setHandler("(")
+      const broken = yield* test
+      assert.match(broken, /node\.ts:\d+/)
+      assert.notMatch(broken, /^1 .*valid /m)
+    })
+  )
+
+  it.effect(
+    "writes a node whose bundle needs no packages, has a disk, and names a handler's line in a stack trace",
+    () =>
+      Effect.gen(function* () {
+        const fileSystem = yield* FileSystem.FileSystem
+        const { folder, handlerLine, setHandler } = yield* echoProject
+        yield* setHandler('Effect.sync(() => { throw new Error("planted") })')
+        yield* run(folder, "node", "bundle.mjs")
+        const elsewhere = yield* temporaryDirectory
+        yield* fileSystem.copy(`${folder}/bundle`, `${elsewhere}/bundle`)
+        // Reading the source map of the libraries would slow down every start.
+        const mapped = yield* run(`${elsewhere}/bundle`, "node", "--input-type", "module", "--eval", printMappedFiles)
+        assert.strictEqual(mapped.trim(), "node.mjs")
+        for (const runtime of [process.execPath, systemNode]) {
+          const data = yield* temporaryDirectory
+          const node = yield* Process.start(["--durability", "synced", "--data-dir", data], { node: runtime }).pipe(
+            Effect.provideService(Bundle, { executable: `${elsewhere}/bundle/main.mjs` })
+          )
+          yield* node.write(Process.init + Process.echoes(2, 2))
+          yield* Effect.replicateEffect(node.message, 2)
+          yield* node.endInput
+          assert.include((yield* node.ending).stderr, `/node.ts:${handlerLine}:`)
+          assert.deepStrictEqual(yield* fileSystem.readDirectory(data), ["n1"])
+        }
+      })
   )
 
   it.effect("compiles the plain solutions with other imports alone, and finds the copy of challenge 4 valid", () =>
