@@ -25,8 +25,8 @@ await build({
 // With a source map, stack traces name the lines of your own files. The libraries are loaded before source maps are
 // enabled, because reading their large map would slow down every start.
 const program = `#!/usr/bin/env node
-import "./libraries.mjs"
+import './libraries.mjs'
 process.setSourceMapsEnabled?.(true)
-await import("./node.mjs")
+await import('./node.mjs')
 `
 writeFileSync("bundle/main.mjs", program, { mode: 0o755 })
