@@ -64,6 +64,22 @@ it.effect("the clock waits for a peer again after a fiber has polled during a st
   })
 )
 
+it.effect.each([2, 5, 100])("the clock waits for a peer again after a fiber has polled during %i steps", (steps) =>
+  Effect.gen(function* () {
+    const node = yield* start
+    const polling = yield* Effect.forkChild(Effect.forever(Effect.yieldNow))
+    yield* Effect.replicateEffect(TestClock.adjust(1), steps)
+    yield* Fiber.interrupt(polling)
+    for (const count of [2, 50]) {
+      const now = yield* Clock.currentTimeMillis
+      const calls = Effect.replicateEffect(node.call(Echo.echo, { echo: 1 }), count)
+      const endedAt = yield* Effect.forkChild(Effect.andThen(calls, Clock.currentTimeMillis))
+      yield* TestClock.adjust(60_000)
+      assert.strictEqual(yield* Fiber.join(endedAt), now)
+    }
+  })
+)
+
 it.effect("concurrent moves of the clock keep their order", () =>
   Effect.gen(function* () {
     yield* start
