@@ -22,7 +22,8 @@ const releases = [
   "b6e1159b",
   "de71d8da",
   "a079e524",
-  "ab14b9c6"
+  "ab14b9c6",
+  "f6ba0000"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
