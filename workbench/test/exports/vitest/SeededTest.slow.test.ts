@@ -17,8 +17,7 @@ const entries = {
 const delays = {
   "ticks for ever": `Effect.forever(Effect.sleep(1))`,
   "waits under withLive": `TestClock.withLive(Effect.andThen(Effect.promise(() => teardown.promise), visit))`,
-  "cannot be interrupted": `Effect.promise(() => teardown.promise).pipe(
-    TestClock.withLive, Effect.andThen(visit), Effect.uninterruptible)`,
+  "cannot be interrupted": `Effect.promise(() => teardown.promise).pipe(TestClock.withLive, Effect.uninterruptible)`,
   "waits for a real timer": `Effect.promise(() => {
     const timer = setInterval(() => {}, 1000)
     return teardown.promise.then(() => clearInterval(timer))
@@ -58,13 +57,27 @@ describe("a suite", () => {
 })`
 )
 
-layer(resultsOf([prelude, ...tests].join("\n"), "npx vitest run"), options)("a test whose time runs out", (it) => {
-  it.effect.each(cases)("names its seed, and does not run after its teardown: it.%s %s", ([entry, delay]) =>
-    Effect.gen(function* () {
-      const { errors, runs } = yield* resultOf(`${entry} ${delay}`)
-      assert.strictEqual((yield* resultOf(`not set up: ${entry} ${delay}`)).runs, 0, "runs without the set-up")
-      assert.isAbove(runs, 0)
-      assert.match(errors.join(), /\nThe time ran out during seed 1\.\nTo run it again: .*GLOMERS_SEED=1 /)
-    })
-  )
-})
+const cleaningUp = `
+it.simulated("cleans up", Effect.gen(function* () {
+  yield* Effect.addFinalizer(() => Effect.sync(() => appendFileSync("runs", "cleans up\\n")))
+  yield* Effect.addFinalizer(() => Effect.promise(async () => {}))
+  yield* TestClock.withLive(Effect.never)
+}), { timeout })`
+
+layer(resultsOf([prelude, cleaningUp, ...tests].join("\n"), "npx vitest run"), options)(
+  "a test whose time runs out",
+  (it) => {
+    it.effect("runs the finalizers that follow a finalizer with a promise", () =>
+      Effect.map(resultOf("cleans up"), ({ runs }) => assert.strictEqual(runs, 1))
+    )
+
+    it.effect.each(cases)("names its seed, and does not run after its teardown: it.%s %s", ([entry, delay]) =>
+      Effect.gen(function* () {
+        const { errors, runs } = yield* resultOf(`${entry} ${delay}`)
+        assert.strictEqual((yield* resultOf(`not set up: ${entry} ${delay}`)).runs, 0, "runs without the set-up")
+        assert.isAbove(runs, 0)
+        assert.match(errors.join(), /\nThe time ran out during seed 1\.\nTo run it again: .*GLOMERS_SEED=1 /)
+      })
+    )
+  }
+)
