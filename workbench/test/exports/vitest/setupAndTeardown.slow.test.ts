@@ -261,6 +261,21 @@ for (const [name, hook] of Object.entries({ afterEach, afterAll })) {
   })
   it("prints after " + name, () => assert.strictEqual(console.log, log))
 }
+
+describe("a spy that is removed twice", () => {
+  const printed = []
+  it("gets a console", () => void (console.log = (line) => printed.push(line)))
+  describe("a suite", () => {
+    beforeEach(() => void vi.spyOn(console, "log").mockImplementation(() => {}))
+    afterEach(() => console.log.mockRestore())
+    afterAll(() => void vi.restoreAllMocks())
+    it("spies until each hook", () => run(programs.fails[0]))
+  })
+  it("prints after each hook", () => {
+    console.log("later")
+    assert.include(printed, "later")
+  })
+})
 `
 
 layer(resultsOf(prelude + leftovers, "npx vitest run"), options)("the search of glomers/fibers", (it) => {
@@ -268,7 +283,7 @@ layer(resultsOf(prelude + leftovers, "npx vitest run"), options)("the search of 
     Effect.map(resultOf(name), ({ errors }) => assert.match(errors.join(), repetitions["hangs with a seed"]))
   )
 
-  it.effect.each(["afterEach", "afterAll"])("leaves the real console.log if %s removes a spy", (hook) =>
+  it.effect.each(["afterEach", "afterAll", "each hook"])("leaves console.log working if %s removes a spy", (hook) =>
     Effect.gen(function* () {
       assert.match((yield* resultOf(`spies until ${hook}`)).errors.join(), race)
       assert.strictEqual((yield* resultOf(`prints after ${hook}`)).status, "passed")
