@@ -130,7 +130,7 @@ const echoProject = Effect.gen(function* () {
 /** Loads the bundle in the working directory, and prints the files whose source maps Node has read. */
 const printMappedFiles = `import { findSourceMap } from "node:module"
 await import("./main.mjs")
-const files = ["libraries.mjs", "node.mjs"].filter((file) => findSourceMap(import.meta.resolve("./" + file)))
+const files = ["node_modules.mjs", "node.mjs"].filter((file) => findSourceMap(import.meta.resolve("./" + file)))
 process.stdout.write(files.join(), () => process.exit())`
 
 const mainOfCounter = `#!/usr/bin/env node
@@ -308,6 +308,15 @@ it("is loaded", () => {})`
       const { folder } = yield* Project
       const flags = ["--node-count", "3", "--time-limit", "2", "--bin", "./main.ts"]
       assert.match(yield* run(folder, "npx", "--no", "glomers", "test", "3b", ...flags), /^3b .* valid /m)
+    })
+  )
+
+  it.effect("names the user's line if a bundle crashes within a library", () =>
+    Effect.gen(function* () {
+      const { folder, test } = yield* echoProject
+      const crash = 'import { Option } from "effect"\nOption.getOrThrow(Option.none())'
+      yield* (yield* FileSystem.FileSystem).writeFileString(`${folder}/node.ts`, crash, { flag: "a" })
+      assert.match(yield* test, /It logged: node\.ts:\d+/)
     })
   )
 
