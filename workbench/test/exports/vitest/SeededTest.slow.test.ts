@@ -58,17 +58,17 @@ describe("a suite", () => {
 )
 
 const cleaningUp = `
-it.simulated("cleans up", Effect.gen(function* () {
-  yield* Effect.addFinalizer(() => Effect.sync(() => appendFileSync("runs", "cleans up\\n")))
+for (const seed of [1, 2, 3]) it.simulated("cleans up " + seed, Effect.gen(function* () {
+  yield* Effect.addFinalizer(() => Effect.sync(() => appendFileSync("runs", "cleans up " + seed + "\\n")))
   yield* Effect.addFinalizer(() => Effect.promise(async () => {}))
   yield* TestClock.withLive(Effect.never)
-}), { timeout })`
+}), { timeout, seeds: [seed] })`
 
 layer(resultsOf([prelude, cleaningUp, ...tests].join("\n"), "npx vitest run"), options)(
   "a test whose time runs out",
   (it) => {
-    it.effect("runs the finalizers that follow a finalizer with a promise", () =>
-      Effect.map(resultOf("cleans up"), ({ runs }) => assert.strictEqual(runs, 1))
+    it.effect.each([1, 2, 3])("runs the finalizers that follow a finalizer with a promise: seed %i", (seed) =>
+      Effect.map(resultOf(`cleans up ${seed}`), ({ runs }) => assert.strictEqual(runs, 1))
     )
 
     it.effect.each(cases)("names its seed, and does not run after its teardown: it.%s %s", ([entry, delay]) =>
