@@ -87,6 +87,8 @@ describe("a counter in one shared key", () => {
       const waiting = yield* Effect.forkChild(
         Effect.all(Array.replicate(add(1), defaultLimits.queuedRequests), { concurrency: "unbounded" })
       )
+      // A store that answers takes these additions in a row, and the clock does not wait for so many calls.
+      yield* silent === "n1" ? Fiber.await(waiting) : Effect.void
       yield* TestClock.adjust("100 millis")
       isError(yield* withTime(add(1_000_000), "100 millis"), 11, "already waiting")
       // Only a silent store makes a node refuse the additions of its peers too.
