@@ -2,7 +2,7 @@
  * One run of the swarm test. The load goes on through the trouble, and then until the cluster has recovered and its
  * writes have arrived. Only then do the lasting faults end. After a quiet time, all nodes are asked for their data.
  */
-import { Array, Duration, Effect, Fiber, FiberSet, Logger, Option, type Random, References } from "effect"
+import { Array, Duration, Effect, Fiber, FiberSet, Logger, type Random, References } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import * as World from "../../run/World.ts"
@@ -15,6 +15,7 @@ import * as Services from "../../world/stores/Services.ts"
 import * as Draw from "../../world/time/Draw.ts"
 import * as FiberOrder from "../../world/time/FiberOrder.ts"
 import * as Seeds from "../../world/time/Seeds.ts"
+import { answersTo } from "./answersTo.ts"
 import * as Availability from "./Availability.ts"
 import * as Clients from "./Clients.ts"
 import * as Conditions from "./Conditions.ts"
@@ -209,7 +210,10 @@ const phases = Effect.fnUntraced(function* (
     ),
     (read) =>
       Effect.map(
-        Effect.forEach(remaining, (id) => answerOf(clients.connect(id), read), { concurrency: "unbounded" }),
+        answersTo(
+          read,
+          remaining.map((id) => clients.connect(id))
+        ),
         (answers) => ({ read, answers })
       )
   )
@@ -262,11 +266,3 @@ const isTrickling = ({ load }: Conditions.Conditions, meter: Meter, seconds: num
 /** The heartbeats of Raft cost a run much time, so it gets less, unless a node has only just returned. */
 const secondsToAgree = (subject: Subject, { lasting }: Trouble.Trouble): number =>
   hasLeader(subject) && lasting.every(({ links }) => links.length === 0) ? 3 : Freshness.arriveWithinSeconds
-
-/** The reply as a text, if there is one. A set may list its values in any order. */
-const answerOf = (client: Client.Connection, read: ReturnType<Witness.Witness["readsOf"]>[number]) =>
-  Effect.map(Effect.option(client.call(...read)), (reply) =>
-    JSON.stringify(Option.getOrUndefined(reply), (field, value) =>
-      Array.isArray(value) && (field === "messages" || field === "value") ? value.toSorted() : value
-    )
-  )
