@@ -30,16 +30,18 @@ type Poll = Reply<typeof Kafka.poll>
 
 const atOnce = { concurrency: "unbounded" } as const
 
-/** Adds the records of further polls, up to the offset `end`. A poll without a new record is the last. */
-const continueTo = (end: number, key: string, node: Connection): ((poll: Poll) => Effect.Effect<Poll, unknown>) =>
+/** Adds the records of further polls, up to the offset `end`. A poll that fails or has no new record is the last. */
+const continueTo = (end: number, key: string, node: Connection): ((poll: Poll) => Effect.Effect<Poll>) =>
   Effect.fnUntraced(function* (poll) {
     const last = lastOffset(poll, key)
     if (last === undefined || last >= end) {
       return poll
     }
-    const { msgs } = yield* node.call(Kafka.poll, { offsets: { [key]: last + 1 } })
+    const { msgs } = yield* node
+      .call(Kafka.poll, { offsets: { [key]: last + 1 } })
+      .pipe(Effect.orElseSucceed((): Poll => ({ msgs: {} })))
     const longer: Poll = {
-      msgs: { [key]: [...poll.msgs[key]!, ...(msgs[key] ?? []).filter(([offset]) => offset <= end)] }
+      msgs: { ...poll.msgs, [key]: [...poll.msgs[key]!, ...(msgs[key] ?? []).filter(([offset]) => offset <= end)] }
     }
     return lastOffset(longer, key)! > last ? yield* continueTo(end, key, node)(longer) : longer
   })

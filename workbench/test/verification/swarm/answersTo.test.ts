@@ -24,3 +24,12 @@ it.effect.each([1, 2, 4, 6])("a node whose polls have %i records agrees only wit
     }
   })
 )
+
+it.effect("the whole first reply of a node counts although its next poll fails", () =>
+  Effect.gen(function* () {
+    const first = { msgs: { k: [[0, -1]], stray: [] } }
+    const failing = { call: (_, { offsets }) => (offsets.k === 0 ? Effect.succeed(first) : Effect.fail("timeout")) }
+    const [, text] = yield* answersTo([Kafka.poll, { offsets: { k: 0 } }], [node(log, 6), failing])
+    assert.strictEqual(text, JSON.stringify(first))
+  })
+)
