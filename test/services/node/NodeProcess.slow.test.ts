@@ -1,0 +1,46 @@
+import { assert, it } from "@effect/vitest"
+import { spawn } from "node:child_process"
+import { once } from "node:events"
+import { createInterface } from "node:readline"
+import { replyTo } from "../../support/services/holding.ts"
+
+const programOf = (kind) => `
+  import { NodeRuntime } from "./src/index.ts"
+  import { holding } from "./test/support/services/holding.ts"
+  NodeRuntime.runMain(holding(${JSON.stringify(kind)}, (note) => console.error(note)))`
+
+// Older versions of Node cannot run TypeScript.
+it.skipIf(!process.features.typescript).for([
+  { signal: "SIGTERM", holder: "layer", release: "an update" },
+  { signal: "SIGINT", holder: "timer", release: "a call to a peer" },
+  { signal: "SIGTERM", holder: "handler", release: "an endless retry" }
+])(
+  "after $signal, the $holder of a process releases its resource by $release, and no new work starts",
+  async ({ signal, ...kind }, { onTestFinished }) => {
+    const node = spawn(process.execPath, ["--input-type", "module", "--eval", programOf(kind)])
+    onTestFinished(() => void node.kill("SIGKILL"))
+    const send = (src, body) => node.stdin.write(`${JSON.stringify({ src, dest: "n0", body })}\n`)
+    // The node may exit before the reply to a retransmission is written.
+    node.stdin.on("error", () => {})
+    const notes = []
+    createInterface(node.stderr).on("line", (line) => {
+      if (!line.startsWith("timestamp=")) {
+        notes.push(line)
+      }
+      if (line === "held") {
+        node.kill(signal)
+      }
+    })
+    createInterface(node.stdout).on("line", (line) => {
+      const { body, dest } = JSON.parse(line)
+      if (dest !== "c1") {
+        send("c1", { type: "echo", msg_id: 3, echo: "new work" })
+        send(dest, { ...replyTo(body), in_reply_to: body.msg_id })
+      }
+    })
+    send("c1", { type: "init", msg_id: 1, node_id: "n0", node_ids: ["n0", "n1"] })
+    send("c1", { type: "echo", msg_id: 2, echo: "hold" })
+    assert.deepStrictEqual(await once(node, "close"), [0, null])
+    assert.deepStrictEqual(notes, ["held", "released", "closed"])
+  }
+)
