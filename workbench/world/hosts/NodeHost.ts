@@ -69,7 +69,10 @@ export interface NodeHost {
 export interface RunningNode {
   readonly id: NodeId
 
-  /** Ends the node at once, and clears its memory. */
+  /**
+   * Ends the node at once, and clears its memory. A layer's finalizers reach neither network nor disk. Those that wait
+   * go on in the background, for at most ten simulated minutes, and the end of the test waits for them.
+   */
   readonly crash: Effect.Effect<void>
 
   /** Asks the node to shut down, as a deployment does. Missing for processes. */
