@@ -24,13 +24,13 @@ export const cases = ["layer", "handler", "timer"].flatMap((holder) =>
  * The node `n0` notes "held", and later "released" or "gave up". Its next finalizer notes "closed". A handler takes the
  * resource for the echo "hold", and notes any other echo.
  */
-export const holding = ({ holder, release }, onNote) =>
-  Echo.toLayer(
+export const holding = ({ holder, release }, onNote) => {
+  const note = (text) => Effect.sync(() => void onNote(text))
+  return Echo.toLayer(
     Effect.gen(function* () {
       const node = yield* Node
       yield* node.handle(Goodbye, () => Effect.succeed({}))
       const isHolder = (part) => node.id === "n0" && part === holder
-      const note = (text) => Effect.sync(() => void onNote(text))
       const hold = Effect.andThen(
         Effect.addFinalizer(() => note("closed")),
         Effect.acquireRelease(note("held"), () =>
@@ -49,6 +49,7 @@ export const holding = ({ holder, release }, onNote) =>
       }
     })
   )
+}
 
 /** The reply of the store or the peer to a request of a release. */
 export const replyTo = ({ type }) => ({ type: `${type}_ok`, ...(type === "read" && { value: "held" }) })

@@ -1,6 +1,6 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it, vi } from "@effect/vitest"
-import { Cause, Effect, Exit, FileSystem, Layer, Schema, type Scope } from "effect"
+import { Cause, Config, Effect, Exit, FileSystem, Layer, Schema, type Scope } from "effect"
 import { findStrategy } from "../../../../src/challenges/Challenge.ts"
 import { find } from "../../../../src/challenges/registry.ts"
 import manifest from "../../../../package.json" with { type: "json" }
@@ -174,3 +174,18 @@ it.live("a test fails if an intervention meets no message, and names only that i
     )
   })
 )
+
+describe.each([
+  { slip: "a missing Config", start: Config.String("SHOP_NAME"), shown: /SHOP_NAME/ },
+  { slip: "a TypeError", start: Effect.sync(() => [][0].length), shown: /failures\.test\.ts:\d+/ }
+])("a layer that cannot start because of $slip", ({ shown, start }) => {
+  const broken = Layer.effectDiscard(start)
+  const options = { size: 1, seed: "3" }
+  it.live.each([
+    { name: "it.simulate", test: simulate.run(broken, { workload: "echo", seed: "3" }, context) },
+    { name: "it.cluster", test: cluster.run(broken, options, () => Effect.void, context) },
+    { name: "restartWith", test: cluster.run(lonely, options, (all) => all.restartWith(all.nodes[0], broken), context) }
+  ])("shows its cause under $name", ({ test }) =>
+    Effect.map(failureOf(test), ({ message }) => assert.match(message, shown))
+  )
+})
