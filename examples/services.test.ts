@@ -1,8 +1,9 @@
-import { Effect, Fiber, Option, Schema } from "effect"
+import { Config, Effect, Fiber, Layer, Option, Schema } from "effect"
 import { TestClock } from "effect/testing"
-import { fromStore, LinKv, Node, NodeId, Rpc, RpcError, Rpcs, TestNode } from "glomers"
+import { fromStore, LinKv, Node, NodeId, NodeProgram, Rpc, RpcError, Rpcs, TestNode } from "glomers"
+import { Echo } from "glomers/protocol"
 import { assert, it } from "glomers/vitest"
-import { answerPings, append, impatient, ping, Ping, readPatiently, watchPeers } from "./services.ts"
+import { answerPings, append, impatient, ping, Ping, readPatiently, signIn, watchPeers } from "./services.ts"
 
 const Probe = Rpcs.make(
   Rpc.make("probe"),
@@ -73,3 +74,27 @@ it.effect("a patient read outlasts the errors of its store", () =>
     assert.deepStrictEqual(yield* Fiber.join(reading), Option.some(7))
   })
 )
+
+it.effect("a node is present until it stops", () =>
+  Effect.gen(function* () {
+    const stores = Layer.succeedContext(yield* Effect.context<NodeProgram.Stores>())
+    const isPresent = (yield* LinKv).collection({ key: Schema.String, value: Schema.Boolean }).read("n1")
+    const start = TestNode.start(Layer.effectDiscard(signIn), { stores, strict: true })
+    assert.isTrue(yield* Effect.scoped(Effect.andThen(start, isPresent)))
+    assert.isFalse(yield* isPresent)
+  }).pipe(Effect.provide(NodeProgram.layerMemory))
+)
+
+/** An echo node whose delay is a setting, so its layer can fail with a `ConfigError`. */
+const configured = Echo.toLayer(
+  Effect.gen(function* () {
+    const millis = yield* Config.Int("ECHO_DELAY_MILLIS").pipe(Config.withDefault(1))
+    return { echo: (request) => Effect.delay(Effect.succeed(request), millis) }
+  })
+)
+
+it.cluster("a cluster takes a layer that reads a Config", configured, { size: 1 }, ({ nodes: [node] }) =>
+  Effect.map(node.call(Echo.echo, { echo: 1 }), (reply) => assert.deepStrictEqual(reply, { echo: 1 }))
+)
+
+it.simulate("a workload takes a layer that reads a Config", configured, { workload: "echo", timeLimit: "1 second" })

@@ -53,3 +53,11 @@ export const watchPeers = Effect.gen(function* () {
 
 /** Makes calls without a schedule of their own time out after 200 ms. */
 export const impatient = Layer.succeed(Policy.RpcTimeout, Duration.millis(200))
+
+/** Marks this node as present in `lin-kv` until the scope closes. */
+export const signIn = Effect.gen(function* () {
+  const { id } = yield* Node
+  const present = (yield* LinKv).collection({ key: Schema.String, value: Schema.Boolean })
+  const signOut = present.write(id, false).pipe(Effect.retry({ times: 2 }), Effect.ignore({ log: true }))
+  yield* Effect.acquireRelease(present.write(id, true), () => signOut)
+})

@@ -289,7 +289,7 @@ it("is loaded", () => {})`
       const { folder } = yield* Project
       assert.match(
         yield* run(folder, "node_modules/.bin/vitest", "run", "--no-isolate", "--exclude", "written/**"),
-        /Tests .*22 passed/
+        /Tests .*25 passed/
       )
     })
   )
@@ -360,6 +360,19 @@ it("is loaded", () => {})`
           assert.deepStrictEqual(yield* fileSystem.readDirectory(data), ["n1"])
         }
       })
+  )
+
+  it.effect("bundles README's node, which starts only as the main module", () =>
+    Effect.gen(function* () {
+      const { folder } = yield* echoProject
+      yield* (yield* FileSystem.FileSystem).copyFile("examples/counter.ts", `${folder}/main.ts`)
+      yield* run(folder, "node", "bundle.mjs")
+      const node = yield* Process.start([], { node: systemNode }).pipe(
+        Effect.provideService(Bundle, { executable: `${folder}/bundle/main.mjs` })
+      )
+      yield* node.write(Process.init)
+      assert.strictEqual((yield* node.message).body.type, "init_ok")
+    })
   )
 
   it.effect("compiles the plain solutions with other imports alone, and finds the copy of challenge 4 valid", () =>
