@@ -11,7 +11,8 @@ import { Schema } from "effect"
 
 /**
  * A call named `type`. `request` and `reply` are the payloads: the body without the reserved keys (`type`, `msg_id`,
- * `in_reply_to`). Keys that the schemas do not name are ignored.
+ * `in_reply_to`). Keys that the schemas do not name are ignored, except that a request or a reply without fields keeps
+ * all keys of its body, including the reserved keys.
  */
 export interface Rpc<
   Type extends string = string,

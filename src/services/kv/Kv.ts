@@ -55,6 +55,9 @@ export class SeqKv extends Context.Service<SeqKv, Kv>()("glomers/services/Kv/Seq
 /**
  * The store in which the last writer wins, `lww-kv`: an acknowledged write may be lost to a concurrent one, and a
  * read may miss any write. Use it for data that may be lost, or for values that never change.
+ *
+ * In Maelstrom 0.2.4, a read can miss a write for ever. Each request goes to one of two replicas at random, and those
+ * replicas are never merged. So repeat a read that finds no key, as `challenges/append/datomic.ts` does.
  */
 export class LwwKv extends Context.Service<LwwKv, Kv>()("glomers/services/Kv/LwwKv") {
   /** Calls Maelstrom's service `lww-kv` over the node's network. */
