@@ -15,43 +15,62 @@ export interface CrashedLayers {
    */
   crashUnsafe(starts: ReadonlyArray<Start>, heldTimers: ReadonlyArray<() => void>): Effect.Effect<void>
 
-  /** Whether the timers of a crashed start still fire, which they do for `finalizerNanos`. */
-  hasTimeLeft(start: Start): boolean
+  /** Fires a timer of a crashed start, or postpones it if the start has used up `finalizerNanos`. */
+  fireUnsafe(start: Start, timer: () => void): void
 
-  /** Waits until each crashed start has ended, or has no time left. */
+  /**
+   * Waits until each crashed start has ended or has no time left, and for the test's real work. Simulated time can run
+   * out during a moment of real work, so the unfinished starts then get their time once more.
+   */
   readonly awaitAll: Effect.Effect<void>
 }
 
 export const make = (time: VirtualTime): CrashedLayers => {
   const unfinished = new Set<Start>()
   const deadlines = new WeakMap<Start, number>()
+  const postponed: Array<() => void> = []
+  const giveTime = (start: Start): void => void deadlines.set(start, time.nowNanos() + finalizerNanos)
   const nanosLeft = (start: Start): number => (deadlines.get(start) ?? 0) - time.nowNanos()
+
+  const awaitUnfinished = Effect.suspend(() => {
+    const starts = [...unfinished]
+    // A test waits for its real work only before time passes, so the deadline is never the present instant.
+    return awaitUntil(starts, (giveUp) => time.afterRealWork(Math.max(1, ...starts.map(nanosLeft)), giveUp))
+  })
+
   return {
     crashUnsafe: (starts, heldTimers) => {
       for (const start of starts) {
-        deadlines.set(start, time.nowNanos() + finalizerNanos)
+        giveTime(start)
         unfinished.add(start)
         start.addObserver(() => unfinished.delete(start))
         start.interruptUnsafe()
       }
       return awaitUntil(starts, (giveUp) =>
         time.whenIdle(() => {
-          heldTimers.forEach((fire) => fire())
+          heldTimers.forEach((timer) => timer())
           giveUp()
         })
       )
     },
-    hasTimeLeft: (start) => nanosLeft(start) > 0,
-    awaitAll: Effect.suspend(() => {
-      const starts = [...unfinished]
-      // A test waits for its real work only before time passes, so the deadline is never the present instant.
-      return awaitUntil(starts, (giveUp) => time.afterRealWork(Math.max(1, ...starts.map(nanosLeft)), giveUp))
+    fireUnsafe: (start, timer) => {
+      if (nanosLeft(start) > 0) {
+        timer()
+      } else if (unfinished.has(start)) {
+        postponed.push(timer)
+      }
+    },
+    awaitAll: Effect.gen(function* () {
+      yield* awaitUnfinished
+      unfinished.forEach(giveTime)
+      postponed.splice(0).forEach((timer) => timer())
+      yield* awaitUnfinished
     })
   }
 }
 
-/** Ten minutes. Every call of a crashed node times out, so a finalizer that retries until it succeeds needs a bound. */
-const finalizerNanos = 600e9
+/** Five minutes. Every call of a crashed node times out, so a finalizer that retries for ever needs a bound. */
+const finalizerNanos = 300e9
 
 /**
  * Waits until the starts have ended, or until a deadline. `setDeadline` returns a function that cancels the deadline.

@@ -154,3 +154,30 @@ it.live("a late finalizer of a crashed node does not reach the disk of its succe
     })
   })
 )
+
+/** A timer that logs every second. It ends only after the finalizers of the layers above it. */
+const ticking = Layer.effectDiscard(Timers.use(({ recur }) => recur("tick", Schedule.spaced(1000), Effect.log("tick"))))
+
+it.live("a crashed node logs nothing while its finalizer waits", () =>
+  simulate(Layer.provide(freeingAfter(Effect.sleep(10_000), []), ticking), { size: 1 }, function* ({ nodes: [node] }) {
+    yield* Effect.all([Effect.sleep(2500), node.crash, Effect.sleep(5000)])
+    assert.lengthOf(yield* node.log, 2)
+  })
+)
+
+it.live.each([
+  { cause: "its own timer", beside: ticking, pause: 0 },
+  { cause: "the test", beside: Layer.empty, pause: "1 hour" }
+])("a node frees its real resources, though $cause lets its time run out during real work", ({ beside, pause }) =>
+  Effect.gen(function* () {
+    const freed = []
+    const wait = Effect.andThen(
+      Effect.promise(() => setTimeout(500)),
+      Effect.sleep(4000)
+    )
+    yield* simulate(Layer.provide(freeingAfter(wait, freed), beside), { size: 1 }, function* ({ nodes: [node] }) {
+      yield* Effect.andThen(node.crash, Effect.sleep(pause))
+    })
+    assert.deepStrictEqual(freed, ["n0"])
+  })
+)
