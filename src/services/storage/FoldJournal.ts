@@ -2,8 +2,7 @@
 import { Effect, Result, Schema, type Scope } from "effect"
 import * as FoldCodec from "../shared/FoldCodec.ts"
 import * as Journal from "./Journal.ts"
-import { Review } from "./LogFile.ts"
-import { Storage } from "./Storage.ts"
+import type { Storage } from "./Storage.ts"
 import type { StorageError } from "./StorageError.ts"
 
 export interface FoldJournal<Item> extends Pick<Journal.Journal<unknown>, "admitUnsafe" | "sync"> {
@@ -24,8 +23,7 @@ export const open = Effect.fnUntraced(function* <Item>(
 > {
   const items = FoldCodec.ofItems(`an item of "${name}"`, fold.item, fold)
   const snapshots = FoldCodec.ofSnapshots(`the snapshot of "${name}", from compact,`, fold.item, fold)
-  const opening = (yield* Storage).open<Schema.Json>(name, Schema.Any)
-  const { log, recovered: records } = yield* Effect.provideService(opening, Review, () => items.refusalOf)
+  const { log, recovered: records } = yield* Journal.openLog<Schema.Json>(name, Schema.Any, () => items.refusalOf)
   const recovered = records.map((json) => Result.getOrThrowWith(items.read(json), (reason) => new Error(reason)))
   for (const warning of records.flatMap((json, index) => items.warningsOf(json, recovered[index]!))) {
     yield* Effect.logWarning(warning)

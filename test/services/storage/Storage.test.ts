@@ -454,6 +454,25 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
+  const unreadable: Record<string, readonly [Schema.Codec<unknown, any>, good: unknown, bad: unknown]> = {
+    NaN: [Schema.Number, 1, Number.NaN],
+    "a required field that is undefined": [Schema.Struct({ note: Schema.Any }), { note: null }, { note: undefined }],
+    "an encoding that cannot be decoded": [Schema.fromJsonString(Schema.Number), 1, Infinity]
+  }
+  for (const [name, [schema, good, bad]] of Object.entries(unreadable)) {
+    it.effect(`refuses a record with ${name}, so the log still opens`, () =>
+      Effect.gen(function* () {
+        const storage = Context.get(yield* Layer.build(Storage.layer(yield* temporaryFolder)), Storage)
+        const { log } = yield* storage.open("items", schema)
+        assert.throws(() => log.append(bad), /items.log: a record could not be read back/)
+        assert.throws(() => log.replace([bad]), /could not be read back/)
+        log.append(good)
+        yield* log.sync
+        assert.deepStrictEqual((yield* storage.open("items", schema)).recovered, [good])
+      })
+    )
+  }
+
   it.effect("locks its folder, and refuses a folder that another process has locked", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem

@@ -1,0 +1,99 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Fiber, Layer, Option, Schema } from "effect"
+import { Raft } from "../../../src/raft.ts"
+import { Flush, Replicated, Topology } from "../../../src/replication.ts"
+import type { Opened } from "../../../src/services/storage/LogFile.ts"
+import { Storage } from "../../../src/services/storage/Storage.ts"
+import { settle } from "../../support/services/settle.ts"
+import * as TestDisk from "../../support/services/TestDisk.ts"
+import * as TestNode from "../../support/services/TestNode.ts"
+
+const highest = Replicated.mergeable({
+  initial: 0,
+  item: Schema.Int,
+  apply: (state, item) => Math.max(state, item),
+  element: Schema.Int,
+  snapshot: (state) => [state],
+  merge: (state, elements) => Math.max(state, ...elements)
+})
+
+const local = Replicated.local("scores", highest)
+const gossip = Effect.provide(Replicated.gossip("scores", highest), [
+  Topology.layer(Topology.direct),
+  Flush.layer(Flush.immediately)
+])
+const raft = Raft.replicate({
+  ...highest,
+  name: "scores",
+  command: Schema.Int,
+  apply: (_, score) => [score, score],
+  restore: ([score = 0]) => score
+})
+
+const open = Storage.use((storage) => storage.open("scores", Schema.Int))
+const read = Effect.scoped(Effect.map(open, ({ recovered }) => recovered))
+const write = ({ log }: Opened<number>, score: number) =>
+  Effect.andThen(
+    Effect.sync(() => log.append(score)),
+    log.sync
+  )
+
+const nodeWithDisk = Layer.effectContext(
+  Effect.map(TestNode.services({ durability: "synced" }), ({ context }) => context)
+)
+
+describe("the log of a fold", () => {
+  for (const [kind, other] of Object.entries({ local, gossip, raft })) {
+    it.effect(`keeps the node from starting if a ${kind} fold has the same name`, () =>
+      Effect.gen(function* () {
+        const layer = Layer.effectDiscard(Effect.all([local, other], { concurrency: 2 }))
+        const node = yield* TestNode.run(layer, { durability: "synced", onFailure: () => Effect.void })
+        assert.match(String((yield* node.init).text), /"scores" already belongs to a fold/)
+      })
+    )
+  }
+
+  it.effect("is free again once the fold has closed, or has failed to open", () =>
+    Effect.gen(function* () {
+      yield* Effect.scoped(Effect.flatMap(local, (fold) => fold.modify(() => [0, Option.some(7)])))
+      yield* Effect.flip(Replicated.local("scores", { initial: "", item: Schema.String, apply: (_, item) => item }))
+      assert.strictEqual(yield* (yield* local).get, 7)
+    }).pipe(Effect.provide(nodeWithDisk))
+  )
+
+  it.effect("can be opened before and after the fold, but only to read it", () =>
+    Effect.gen(function* () {
+      const [before, fold, after] = [yield* open, yield* local, yield* open]
+      for (const reader of [before, after]) {
+        assert.include((yield* Effect.flip(write(reader, 9))).text, "already belongs to a fold")
+      }
+      yield* fold.modify(() => [0, Option.some(7)])
+      assert.deepStrictEqual(yield* read, [7])
+    }).pipe(Effect.provide(nodeWithDisk))
+  )
+})
+
+describe("a log that is open twice", () => {
+  it.effect("passes to a later writer, and refuses a checkpoint that would drop that writer's records", () =>
+    Effect.gen(function* () {
+      const first = yield* open
+      yield* first.log.replace([1])
+      yield* write(yield* open, 2)
+      assert.include((yield* Effect.flip(first.log.replace([1]))).text, '"scores" has another writer')
+      assert.deepStrictEqual(yield* read, [1, 2])
+    }).pipe(Effect.provide(nodeWithDisk))
+  )
+
+  it.effect("keeps a checkpoint that is being written while the log is opened to read it", () => {
+    const disk = TestDisk.make()
+    return Effect.gen(function* () {
+      const writer = yield* open
+      disk.letSyncs("hang")
+      const checkpoint = yield* Effect.tap(Effect.forkChild(writer.log.replace([1])), settle)
+      const reading = yield* Effect.tap(Effect.forkChild(read), settle)
+      disk.letSyncs("succeed")
+      yield* Effect.andThen(Fiber.join(checkpoint), write(writer, 2))
+      assert.deepStrictEqual([yield* Fiber.join(reading), yield* read], [[1], [1, 2]])
+    }).pipe(Effect.provide(disk.storage()))
+  })
+})
