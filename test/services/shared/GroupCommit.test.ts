@@ -2,6 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
 import * as GroupCommit from "../../../src/services/shared/GroupCommit.ts"
+import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
+import * as LogRecorder from "../../support/services/LogRecorder.ts"
 import { settle } from "../../support/services/settle.ts"
 import { makeSlow } from "../../support/services/shared/makeSlow.ts"
 
@@ -26,6 +28,22 @@ describe("GroupCommit.make", () => {
       yield* TestClock.adjust("1 second")
       assert.deepStrictEqual(yield* Effect.forEach(others, Fiber.join), ["B", "C", "D"])
       assert.deepStrictEqual(batches, [["a"], ["b", "c", "d"]])
+    })
+  )
+
+  it.effect("logs a `linger` that throws, and commits its batch and the next", () =>
+    Effect.gen(function* () {
+      const { batches, run } = makeSlow()
+      const { entries, layer } = LogRecorder.make()
+      const group = yield* GroupCommit.make({
+        linger: (first: string) => Effect.sleep(JSON.parse(first)),
+        max: 1,
+        run
+      }).pipe(Effect.provide(layer))
+      void ["no number", "10"].map((item) => group.submitUnsafe(item))
+      yield* seconds(3)
+      assert.deepStrictEqual(batches, [["no number"], ["10"]])
+      assert.include(entries[0]!.text, "SyntaxError")
     })
   )
 
@@ -110,6 +128,20 @@ describe("GroupCommit.bounded", () => {
       assert.deepStrictEqual(yield* Fiber.joinAll([first, ...queued]), ["A", "B", "C"])
       assert.deepStrictEqual(batches, [["a"], ["b", "c"]])
     })
+  )
+
+  it.effect("with `bySize`, commits an oversized item alone, and refuses items only while too much text waits", () =>
+    Effect.gen(function* () {
+      const { batches, run } = makeSlow()
+      const group = yield* GroupCommit.bounded({ bySize: true, max: 2, run })
+      const long = "x".repeat(100)
+      void ["a", "b", "c", long].map((item) => group.submitUnsafe(item))
+      assert.include(yield* Effect.flip(group.submit("d")), { _tag: "TemporarilyUnavailable" })
+      yield* seconds(4)
+      void group.submitUnsafe("e")
+      yield* seconds(1)
+      assert.deepStrictEqual(batches, [["a", "b"], ["c"], [long], ["e"]])
+    }).pipe(Effect.provideService(NodeLimits, makeLimits({ messageCharacters: 20, queuedCharacters: 50 })))
   )
 
   it.effect("ends a wait with an indefinite timeout before a client gives up", () =>
