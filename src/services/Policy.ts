@@ -54,7 +54,7 @@ export const retryUntilSuccess: Retry = Time.monotonic(from(() => Effect.map(Ret
 export const retryWhileUnavailable: Retry = Time.monotonic(from(() => ReadRetry))
 
 /** Starts an update over if its compare-and-set certainly did not happen, as {@link UpdateRetry} says. */
-export const retryAfterConflict: Retry = Time.monotonic(from(() => UpdateRetry))
+export const retryAfterConflict: Retry = Time.monotonic(from(() => Effect.map(UpdateRetry, unlessAborted)))
 
 /**
  * How long a call waits for its reply. This allows two round trips with a second per hop, the slowest network that
@@ -90,12 +90,15 @@ export const Resend = Context.Reference<Schedule.Schedule<unknown>>("glomers/ser
     ).pipe(Schedule.jittered)
 })
 
-/** The delays before a failed call is retried, without end. */
+/** The delays before a failed call is retried. If your own schedule ends, so does {@link retryUntilSuccess}. */
 export const RetryForever = Context.Reference<Retry>("glomers/services/Policy/RetryForever", {
   defaultValue: () => Schedule.jittered(backOff("20 millis", "500 millis"))
 })
 
-/** The delays before a refused read is retried. */
+/**
+ * The delays before a failed read is retried, and the errors after which it is. Pass your own schedule through
+ * {@link whileUnavailable}. Otherwise it retries every error, even the `KeyDoesNotExist` of a collection's `read`.
+ */
 export const ReadRetry = Context.Reference<Retry>("glomers/services/Policy/ReadRetry", {
   defaultValue: () =>
     Schedule.exponential("10 millis").pipe(
@@ -105,7 +108,11 @@ export const ReadRetry = Context.Reference<Retry>("glomers/services/Policy/ReadR
     )
 })
 
-/** The delays before an update starts over. With the jitter, writers that collided once do not collide again. */
+/**
+ * The delays before an update starts over, and the errors after which it does. With the jitter, writers that collided
+ * once do not collide again. Limit your own schedule with `Schedule.while`. Otherwise it also retries every error of
+ * the update's read and of its function, except for `Abort`.
+ */
 export const UpdateRetry = Context.Reference<Retry>("glomers/services/Policy/UpdateRetry", {
   defaultValue: () =>
     backOff("1 millis", "100 millis").pipe(
@@ -139,6 +146,9 @@ export const whileUnavailable: <Output>(schedule: Schedule.Schedule<Output>) => 
 /** Ends a schedule of retries if the request is refused as invalid, since every retry would be refused too. */
 export const unlessInvalid = (schedule: Retry): Retry =>
   Schedule.while(schedule, ({ input }) => input._tag !== "NotSupported" && input._tag !== "MalformedRequest")
+
+/** Ends a schedule of retries at an `Abort`, with which an update cancels itself. */
+const unlessAborted = (schedule: Retry): Retry => Schedule.while(schedule, ({ input }) => input._tag !== "Abort")
 
 /**
  * The lengths of the steps of a call with this schedule. There is at least one, and a step without a delay lasts
