@@ -30,7 +30,7 @@ export interface RepairPolicy extends Partial<typeof intervals> {
    */
   readonly confirmAfter: Duration.Duration
 
-  /** The longest delay before a node asks its peers again to confirm its items. */
+  /** The longest delay before a node asks its peers again to confirm its items. See also {@link promptly}. */
   readonly confirmAtMost: Duration.Duration
 
   /**
@@ -46,7 +46,10 @@ const intervals = {
   period: Duration.seconds(3),
   /** The minimum time between two restarts of the schedule `quiet` by new items. */
   restartQuietEvery: Duration.millis(500),
-  /** After this long without a message to the first node, which collects all counts, a node sends it a report. */
+  /**
+   * After this long without a message to the first node, which collects all counts, a node that keeps items sends that
+   * node a report. The report waits for the next new item, or for the schedule `quiet`.
+   */
   reportAfter: Duration.seconds(6),
   /** How often a peer is told how many items all nodes have (the stable counts). They make a message longer. */
   sendStableEvery: Duration.seconds(2),
@@ -59,7 +62,10 @@ const intervals = {
   stalledAfter: Duration.seconds(2),
   /** How long a node waits for a part of a snapshot, if no other peer offers a snapshot meanwhile. */
   partTimeout: Duration.minutes(5),
-  /** The minimum time between attempts to write a failed checkpoint again. Each attempt encodes the whole state. */
+  /**
+   * The minimum time between attempts to write a failed checkpoint again. Each attempt encodes the whole state. Until
+   * an attempt succeeds, `durable` fails, even if the disk works again.
+   */
   retryCheckpointEvery: Duration.millis(100)
 }
 
@@ -93,6 +99,7 @@ export const standard: RepairPolicy = {
 
 /**
  * For a node whose requests wait until a second node has their items (`Durability` `replicated`): that wait is short,
- * so the node repeats its requests for confirmation without backing off.
+ * so the node repeats its requests for confirmation without backing off. `Replication` applies this function by itself
+ * at that level.
  */
 export const promptly = (repair: RepairPolicy): RepairPolicy => ({ ...repair, confirmAtMost: repair.confirmAfter })
