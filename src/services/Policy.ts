@@ -54,7 +54,7 @@ export const retryUntilSuccess: Retry = Time.monotonic(from(() => Effect.map(Ret
 export const retryWhileUnavailable: Retry = Time.monotonic(from(() => ReadRetry))
 
 /** Starts an update over if its compare-and-set certainly did not happen, as {@link UpdateRetry} says. */
-export const retryAfterConflict: Retry = Time.monotonic(from(() => Effect.map(UpdateRetry, unlessAborted)))
+export const retryAfterConflict: Retry = Time.monotonic(from(() => UpdateRetry))
 
 /**
  * How long a call waits for its reply. This allows two round trips with a second per hop, the slowest network that
@@ -97,7 +97,7 @@ export const RetryForever = Context.Reference<Retry>("glomers/services/Policy/Re
 
 /**
  * The delays before a failed read is retried, and the errors after which it is. Pass your own schedule through
- * {@link whileUnavailable}. Otherwise it retries every error, even the `KeyDoesNotExist` of a collection's `read`.
+ * {@link whileUnavailable}. Otherwise it retries every error, so even `readOption` and `update` wait for a missing key.
  */
 export const ReadRetry = Context.Reference<Retry>("glomers/services/Policy/ReadRetry", {
   defaultValue: () =>
@@ -111,7 +111,7 @@ export const ReadRetry = Context.Reference<Retry>("glomers/services/Policy/ReadR
 /**
  * The delays before an update starts over, and the errors after which it does. With the jitter, writers that collided
  * once do not collide again. Limit your own schedule with `Schedule.while`. Otherwise it also retries every error of
- * the update's read and of its function, except for `Abort`.
+ * the update's read and of its function, even `Abort`.
  */
 export const UpdateRetry = Context.Reference<Retry>("glomers/services/Policy/UpdateRetry", {
   defaultValue: () =>
@@ -146,9 +146,6 @@ export const whileUnavailable: <Output>(schedule: Schedule.Schedule<Output>) => 
 /** Ends a schedule of retries if the request is refused as invalid, since every retry would be refused too. */
 export const unlessInvalid = (schedule: Retry): Retry =>
   Schedule.while(schedule, ({ input }) => input._tag !== "NotSupported" && input._tag !== "MalformedRequest")
-
-/** Ends a schedule of retries at an `Abort`, with which an update cancels itself. */
-const unlessAborted = (schedule: Retry): Retry => Schedule.while(schedule, ({ input }) => input._tag !== "Abort")
 
 /**
  * The lengths of the steps of a call with this schedule. There is at least one, and a step without a delay lasts

@@ -12,19 +12,19 @@ import * as TestStore from "../../support/services/TestStore.ts"
 const endless: Policy.Retry = Schedule.spaced("100 millis")
 
 describe("a collection with a user's settings", () => {
-  it.effect("does not wait for a missing key in `readOption` and `update`, under an endless `ReadRetry`", () =>
+  it.effect("does not wait for a missing key, under an endless `ReadRetry` that is limited by `whileUnavailable`", () =>
     Effect.gen(function* () {
       const kv = yield* counters(TestStore.make().peer)
       assert.deepStrictEqual(yield* withTime(kv.readOption("a"), "1 second"), Option.none())
       assert.strictEqual(yield* withTime(kv.update("a", increment), "1 second"), 1)
-    }).pipe(Effect.provideService(Policy.ReadRetry, endless))
+    }).pipe(Effect.provideService(Policy.ReadRetry, Policy.whileUnavailable(endless)))
   )
 
-  it.effect("waits for a missing key in `read`, if `ReadRetry` asks for that", () =>
+  it.effect("waits for a missing key, if `ReadRetry` asks for that", () =>
     Effect.gen(function* () {
       const kv = yield* counters(TestStore.make().peer)
       yield* Effect.forkChild(Effect.delay(kv.write("a", 7), "50 millis"))
-      assert.strictEqual(yield* withTime(kv.read("a")), 7)
+      assert.deepStrictEqual(yield* withTime(kv.readOption("a")), Option.some(7))
     }).pipe(
       Effect.provideService(
         Policy.ReadRetry,
@@ -33,13 +33,18 @@ describe("a collection with a user's settings", () => {
     )
   )
 
-  it.effect("lets `Abort` cancel an update, under an endless `UpdateRetry`", () =>
+  it.effect("starts an update over after exactly the errors that `UpdateRetry` selects", () =>
     Effect.gen(function* () {
       const kv = yield* counters(TestStore.make().peer)
-      const errors = [new Timeout({ text: "retried" }), new Abort({ text: "cancelled" })]
+      const errors = [new Abort({ text: "retried" }), new Timeout({ text: "cancelled" })]
       const update = kv.updateEffect("a", () => errors.shift() ?? Effect.succeed(1))
       assert.strictEqual((yield* withTime(Effect.flip(update))).text, "cancelled")
-    }).pipe(Effect.provideService(Policy.UpdateRetry, endless))
+    }).pipe(
+      Effect.provideService(
+        Policy.UpdateRetry,
+        Schedule.while(endless, ({ input }) => input.definite)
+      )
+    )
   )
 
   it.effect("gives up with the last error, under a `RetryForever` that ends", () =>
