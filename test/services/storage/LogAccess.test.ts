@@ -61,26 +61,34 @@ describe("the log of a fold", () => {
     }).pipe(Effect.provide(nodeWithDisk))
   )
 
-  it.effect("can be opened before and after the fold, but only to read it", () =>
+  it.effect("can be opened before and after the fold, to read it", () =>
     Effect.gen(function* () {
-      const [before, fold, after] = [yield* open, yield* local, yield* open]
-      for (const reader of [before, after]) {
-        assert.include((yield* Effect.flip(write(reader, 9))).text, "already belongs to a fold")
-      }
+      const fold = yield* Effect.andThen(open, local)
       yield* fold.modify(() => [0, Option.some(7)])
       assert.deepStrictEqual(yield* read, [7])
+    }).pipe(Effect.provide(nodeWithDisk))
+  )
+
+  it.effect("does not include another log that a wrapper of the storage opens for each fold", () =>
+    Effect.gen(function* () {
+      const inner = yield* Storage
+      const indexing = {
+        open: (name, record) => Effect.andThen(inner.open("index", Schema.Int), inner.open(name, record))
+      }
+      const both = Effect.andThen(local, Replicated.local("others", highest))
+      assert.isTrue(yield* Effect.isSuccess(Effect.provideService(both, Storage, indexing)))
     }).pipe(Effect.provide(nodeWithDisk))
   )
 })
 
 describe("a log that is open twice", () => {
-  it.effect("passes to a later writer, and refuses a checkpoint that would drop that writer's records", () =>
+  it.effect("takes appends from both users in turn", () =>
     Effect.gen(function* () {
       const first = yield* open
       yield* first.log.replace([1])
       yield* write(yield* open, 2)
-      assert.include((yield* Effect.flip(first.log.replace([1]))).text, '"scores" has another writer')
-      assert.deepStrictEqual(yield* read, [1, 2])
+      yield* write(first, 3)
+      assert.deepStrictEqual(yield* read, [1, 2, 3])
     }).pipe(Effect.provide(nodeWithDisk))
   )
 
