@@ -5,7 +5,7 @@ import * as Executable from "../../../../cli/commands/maelstrom/runMaelstrom.ts"
 import { Bundle, describeProgram } from "../../../support/cli/Bundle.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
 import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
-import { commandLine, fakes, maelstrom } from "../../../support/cli/commands/maelstrom/standIn.ts"
+import { commandLine, fakes, maelstrom, script } from "../../../support/cli/commands/maelstrom/standIn.ts"
 
 /** The Maelstrom that is installed here, if any is. */
 const real = await Effect.runPromise(
@@ -31,6 +31,17 @@ describeProgram("glomers maelstrom", (it) => {
         yield* commandLine(out),
         `lein run test -w echo --bin ${executable} ${flags} -- node 1 --strategy echo`
       )
+    })
+  )
+
+  it.effect("says that a verdict does not count if Maelstrom has stopped reading a node", () =>
+    Effect.gen(function* () {
+      const error = "java.lang.AssertionError: Assert failed: Invalid dest for message {:id 53}"
+      const folder = yield* script(`echo '${error}'\nseq 100000\nexec '${fakes}/maelstrom' "$@"`)
+      const { code, stdout } = yield* maelstrom(["1"], { MAELSTROM: folder })
+      assert.include(stdout, 'note: This verdict does not count, because Maelstrom logged "Invalid dest for message".')
+      assert.include(stdout, "note: Maelstrom reached only")
+      assert.strictEqual(code, 0)
     })
   )
 
