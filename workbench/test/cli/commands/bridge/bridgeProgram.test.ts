@@ -1,7 +1,10 @@
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs"
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as NatsServer from "../../../../testbed/NatsServer.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import { run, start } from "../../../support/cli/Process.ts"
 
 const mirror = `${import.meta.dirname}/../../../fixtures/nodes/mirror.mjs`
@@ -10,16 +13,22 @@ const glomers = Effect.fnUntraced(function* (...args: ReadonlyArray<string>) {
   return yield* run(args, { NATS_URL: (yield* NatsServer.NatsServer).url })
 })
 
+/** Waits until a process logs a text, and dies if the process ends first. */
+const logs = ({ ending, errorOutput }: Effect.Success<ReturnType<typeof start>>, text: RegExp) =>
+  Effect.raceFirst(
+    errorOutput(text),
+    Effect.flatMap(ending, ({ stderr }) => Effect.die(stderr))
+  )
+
 /** Starts `bridge` with Node as its program, and waits until its node is up. */
 const bridge = Effect.fnUntraced(function* (...args: ReadonlyArray<string>) {
   const env = { NATS_URL: (yield* NatsServer.NatsServer).url }
   const started = yield* start(["bridge", "--bin", process.execPath, ...args], { env })
-  const ended = Effect.flatMap(started.ending, ({ stderr }) => Effect.die(stderr))
-  yield* Effect.raceFirst(started.errorOutput(/(n\d is up)/), ended)
+  yield* logs(started, /(n\d is up)/)
   return started
 })
 
-const layer = [NatsServer.layer(), Bundle.layer] as const
+const layer = [NatsServer.layer(), Bundle.layer, NodeServices.layer] as const
 
 describe.skipIf(!NatsServer.isInstalled)("a program behind a bridge", () => {
   it.live.each([
@@ -32,6 +41,39 @@ describe.skipIf(!NatsServer.isInstalled)("a program behind a bridge", () => {
       const fields = '{"lock":{"name":"a"},"token":12345678901234567891}'
       const { stderr, stdout } = yield* glomers("call", "n0", "acquire", fields)
       assert.strictEqual(stdout, `{"args":${JSON.stringify(expected)},"fields":${fields}}`, stderr)
+    }).pipe(Effect.scoped, Effect.provide(layer))
+  )
+
+  it.live("is replaced only by a bridge whose file can be executed", () =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryDirectory
+      writeFileSync(`${folder}/node`, "#!/bin/sh\n")
+      mkdirSync(`${folder}/bin`)
+      const env = { NATS_URL: (yield* NatsServer.NatsServer).url, PATH: `${folder}:${folder}/bin` }
+      const replacing = (bin: string) => ["bridge", "--bin", bin, "--node", "n0", "--", mirror, "new"]
+      const old = yield* bridge("--nodes", "1", "--", mirror, "old")
+      for (const bin of [`${folder}/misspelt/node`, `${folder}/node`, "node"]) {
+        const { code, stderr } = yield* run(replacing(bin), env)
+        assert.include((yield* glomers("call", "n0", "acquire")).stdout, '"args":["old"]')
+        assert.include(stderr, `there is no executable file ${bin}`)
+        assert.strictEqual(code, 2)
+      }
+      symlinkSync(process.execPath, `${folder}/bin/node`)
+      yield* logs(yield* start(replacing("node"), { env }), /(n0 is up)/)
+      assert.include((yield* old.ending).stderr, "another process is n0")
+    }).pipe(Effect.scoped, Effect.provide(layer))
+  )
+
+  it.live("may be installed while its bridge waits as a spare", () =>
+    Effect.gen(function* () {
+      const bin = `${yield* temporaryDirectory}/node`
+      const old = yield* bridge("--nodes", "1", "--", mirror)
+      const env = { NATS_URL: (yield* NatsServer.NatsServer).url }
+      const spare = yield* start(["bridge", "--bin", bin, "--", mirror], { env })
+      yield* logs(spare, /(waiting to take the place)/)
+      symlinkSync(process.execPath, bin)
+      yield* old.signal("SIGTERM")
+      yield* logs(spare, /(n0 is up)/)
     }).pipe(Effect.scoped, Effect.provide(layer))
   )
 
