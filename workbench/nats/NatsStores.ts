@@ -74,8 +74,17 @@ export const serve = Effect.fn("NatsStores.serve")(function* (cluster: NatsClust
   })
   yield* acquireWhenReady(attempt)
   yield* Effect.logInfo(`The services of ${cluster} are up`)
+  yield* Effect.ignore(warnIfRemoved(cluster)).pipe(Effect.delay("5 seconds"), Effect.forever, Effect.forkScoped)
   return yield* (yield* Nats).closed
 }, Effect.scoped)
+
+/** Missing buckets do not end the services, because a server that is starting may not have loaded them yet. */
+const warnIfRemoved = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName) {
+  const { remind } = yield* Nats
+  if ((yield* existing(cluster)).length < names.length) {
+    yield* remind(`The stores of ${cluster} are gone`, "restart glomers services, which creates them again")
+  }
+})
 
 const serveAll = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName) {
   for (const name of names) {
@@ -214,11 +223,15 @@ export const clear = (cluster: NatsCluster.ClusterName) =>
 export const replicate = (cluster: NatsCluster.ClusterName, replicas: number) =>
   replicas > 1 ? Effect.asVoid(Effect.provideService(openExisting(cluster), Bucket.Replicas, replicas)) : Effect.void
 
-const openExisting = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName) {
-  const existing = yield* Bucket.names
-  const used = names.filter((name) => existing.includes(NatsCluster.bucket(cluster, name)))
-  return yield* Effect.forEach(used, (name) => open(cluster, name))
-})
+const openExisting = (cluster: NatsCluster.ClusterName) =>
+  Effect.flatMap(
+    existing(cluster),
+    Effect.forEach((name) => open(cluster, name))
+  )
+
+/** The names of the services whose buckets exist. */
+const existing = (cluster: NatsCluster.ClusterName) =>
+  Effect.map(Bucket.names, (buckets) => names.filter((name) => buckets.includes(NatsCluster.bucket(cluster, name))))
 
 const open = (
   cluster: NatsCluster.ClusterName,

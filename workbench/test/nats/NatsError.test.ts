@@ -1,4 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
+import { NoRespondersError } from "@nats-io/transport-node"
 import { fromClient } from "../../nats/NatsError.ts"
 
 const named = (name: string, message = "") => Object.assign(new Error(message), { name })
@@ -12,6 +13,13 @@ describe("an error of the client", () => {
     assert.strictEqual(fromClient(Object.assign(new Error("no suitable peers"), { code: 10005 }))._tag, "Disconnected")
     assert.strictEqual(fromClient(named("TimeoutError", "timeout"))._tag, "NoAnswer")
     assert.strictEqual(fromClient("?")._tag, "NoAnswer")
+  })
+
+  it("suggests a removed bucket only if the unanswered request was addressed to a bucket", () => {
+    const textFor = (subject: string) => fromClient(new NoRespondersError(subject)).text
+    assert.include(textFor("$KV.values.k"), "was removed")
+    assert.include(textFor("$JS.API.DIRECT.GET.KV_values.$KV.values.k"), "was removed")
+    assert.notInclude(textFor("$JS.API.STREAM.NAMES"), "was removed")
   })
 
   it("has a plain text, which names the remedy if there is one", () => {

@@ -90,6 +90,32 @@ describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 
+  it.live("say in their replies and in their log that they need a restart after their cluster was removed", () =>
+    Effect.gen(function* () {
+      const { entries, layer } = LogRecorder.make()
+      const logged = (text: string) =>
+        Effect.repeat(Effect.sleep("10 millis"), { until: () => entries.some((entry) => entry.text.includes(text)) })
+      yield* Effect.forkScoped(Effect.provide(NatsStores.serve(cluster), layer))
+      yield* logged("are up")
+      yield* NatsCluster.remove(cluster)
+      const client = yield* NatsNode.makeClient(cluster)
+      // nats-server 2.9 does not answer a read of a removed `lww-kv` at all.
+      const calls = ["lin-kv", "seq-kv"].flatMap((name) => [
+        client.call(KeyValue.write, NodeId.make(name), { key: "k", value: 1 }),
+        client.call(KeyValue.read, NodeId.make(name), { key: "k" }),
+        client.call(KeyValue.cas, NodeId.make(name), { key: "k", from: 1, to: 2 })
+      ])
+      for (const call of [...calls, client.call(Timestamp, NodeId.make("lin-tso"), {})]) {
+        assert.match((yield* Effect.flip(call)).text, /was removed.*restart .*glomers services/)
+      }
+      yield* logged("The stores of test are gone")
+    }).pipe(
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected),
+      Effect.provideService(Policy.RpcTimeout, Duration.seconds(30))
+    )
+  )
+
   it.live("continue a cluster that release 0.8.0 has created", () =>
     Effect.gen(function* () {
       const records = yield* Bucket.open(NatsCluster.bucket(cluster, "record"), Json)
