@@ -21,6 +21,7 @@ import type { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Bucket from "./Bucket.ts"
 import { bucket, type ClusterName, nodesUp, subject } from "./NatsCluster.ts"
 import { Nats, retryWhileAway } from "./Nats.ts"
+import { lastingOutage } from "./NatsError.ts"
 import * as Rollbacks from "./Rollbacks.ts"
 
 /** How long a process keeps a node's name without renewing its lease. It renews it three times as often. */
@@ -154,7 +155,8 @@ export const take = Effect.fn("Lease.take")(function* (
     // The next renewal detects a conflict, and tries again after any other error.
     Effect.catchIf(
       (error) => error._tag !== "LeaseLost",
-      ({ text }) => report(text)
+      ({ _tag, text }) =>
+        report(_tag === "NoAnswer" && !text.includes(lastingOutage) ? `${text}; ${lastingOutage}` : text)
     ),
     Effect.forever,
     Effect.forkScoped

@@ -1,8 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { JetStreamApiError } from "@nats-io/jetstream"
-import { Duration, Effect, Option, Schedule, Schema } from "effect"
+import { Array, Duration, Effect, Option, Schedule, Schema } from "effect"
+import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
 import * as Bucket from "../../nats/Bucket.ts"
-import { Nats } from "../../nats/Nats.ts"
+import { jetStream, Nats } from "../../nats/Nats.ts"
 import { fromClient } from "../../nats/NatsError.ts"
 import * as NatsServer from "../../testbed/NatsServer.ts"
 
@@ -54,6 +55,32 @@ describe.skipIf(!NatsServer.isInstalled)("Bucket", () => {
       isLate = true
       assert.strictEqual((yield* Effect.flip(bucket.update("a", 1, 0)))._tag, "Conflict")
     }).pipe(Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live.each([
+    {
+      full: "account",
+      configuration:
+        "no_auth_user: a, accounts { A { jetstream { max_file: 1MB }, users: [{ user: a, password: p }] } }",
+      reason: "resource limits exceeded for account"
+    },
+    { full: "server", configuration: "jetstream { max_file_store: 1MB }", reason: "insufficient resources" },
+    { full: "bucket's size", limits: { max_bytes: 1 << 20 }, reason: "maximum bytes exceeded" },
+    { full: "bucket's keys", limits: { max_msgs: 5 }, reason: "maximum messages exceeded" }
+  ])(
+    "logs the reason once for all writes that exceed the limit of the $full",
+    ({ configuration = "", limits = {}, reason }) =>
+      Effect.gen(function* () {
+        const { entries, layer } = LogRecorder.make()
+        const bucket = yield* Bucket.open("texts", Schema.String)
+        const api = yield* jetStream
+        yield* Effect.promise(() => api.jetstreamManager().then(({ streams }) => streams.update("KV_texts", limits)))
+        // The second creation of the first key is a conflict, which needs no warning.
+        const create = (key: number) => Effect.ignore(bucket.update(`${key}`, "x".repeat(100_000), 0))
+        yield* Effect.provide(Effect.forEach([1, ...Array.range(1, 15)], create), layer)
+        assert.lengthOf(entries, 1)
+        assert.match(entries[0].text, new RegExp(`There is no room for a write to texts: .*${reason}`))
+      }).pipe(Effect.provide(NatsServer.layerConfigured(configuration)))
   )
 
   it.live("survives a crash of the server, and removes expired values", () =>

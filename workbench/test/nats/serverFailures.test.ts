@@ -111,7 +111,7 @@ const startWriter = Effect.fnUntraced(function* (answer?: Answer) {
       Effect.flatMap(Fiber.join(fiber), Effect.die)
     )
   const client = yield* NatsNode.makeClient(cluster)
-  return { fiber, logs, write: (key: string) => client.call(Echo.echo, n0, { echo: key }) }
+  return { entries, fiber, logs, write: (key: string) => client.call(Echo.echo, n0, { echo: key }) }
 })
 
 /** Takes `lin-kv` back to its empty state, and returns it as other nodes see it. */
@@ -297,6 +297,21 @@ describe.skipIf(!NatsServer.isInstalled)("a node among several servers", () => {
       yield* holder.logs("n0 handles messages again")
       yield* Effect.andThen(Fiber.interrupt(holder.fiber), spare.logs("n0 is up"))
     }).pipe(Effect.scoped, Effect.provide(withLease(2)))
+  )
+
+  it.live.each([
+    { servers: "give no answer", reply: timeout },
+    { servers: "are temporarily unavailable", reply: noLeader }
+  ])("names full storage as a possible reason for an expired lease if the servers $servers", ({ reply }) =>
+    Effect.gen(function* () {
+      let isFull = false
+      const { entries, logs } = yield* startWriter((_, ask) => (isFull ? reply() : ask()))
+      yield* logs("n0 is up")
+      isFull = true
+      yield* logs("can renew its lease")
+      const warning = entries.find(({ text }) => text.includes("can renew its lease"))!
+      assert.lengthOf(warning.text.match(/storage may be full/g) ?? [], 1, warning.text)
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 
   it.live("creates no bucket if it does not know the size of a new cluster", () =>
