@@ -19,7 +19,7 @@
 import { Clock, Context, Duration, Effect, Fiber, Option, Queue, Schedule, Schema } from "effect"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Bucket from "./Bucket.ts"
-import { bucket, type ClusterName, nodesUp, subject } from "./NatsCluster.ts"
+import { bucket, type ClusterName, openLeases, subject } from "./NatsCluster.ts"
 import { Nats, retryWhileAway } from "./Nats.ts"
 import { lastingOutage } from "./NatsError.ts"
 import * as Rollbacks from "./Rollbacks.ts"
@@ -191,8 +191,10 @@ export const isAnswering = Effect.fnUntraced(function* (cluster: ClusterName, no
 })
 
 /** Whether a process has the name of a node, or had it a few seconds ago. */
-export const isTaken = (cluster: ClusterName, node: NodeId) =>
-  Effect.map(nodesUp(cluster), (nodes) => nodes.includes(node))
+export const isTaken = Effect.fnUntraced(function* (cluster: ClusterName, node: NodeId) {
+  const leases = yield* openLeases(cluster)
+  return Option.isSome(leases) && Option.isSome(yield* leases.value.read(node))
+})
 
 /**
  * Asks the predecessor to end, until the server reports that it has, or its lease has certainly expired. Returns

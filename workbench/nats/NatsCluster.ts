@@ -163,11 +163,17 @@ export const checkReplicas = Effect.fnUntraced(function* (replicas: number) {
 })
 
 /** The nodes that are up, or were a few seconds ago: a node that was killed keeps its name until its lease expires. */
-export const nodesUp = Effect.fnUntraced(function* (cluster: ClusterName) {
+const nodesUp = Effect.fnUntraced(function* (cluster: ClusterName) {
+  const leases = yield* openLeases(cluster)
+  return Option.isSome(leases) ? (yield* leases.value.keys).toSorted() : []
+})
+
+/** The bucket of a cluster's leases, if a node has created it. */
+export const openLeases = Effect.fnUntraced(function* (cluster: ClusterName) {
   const leases = bucket(cluster, "leases")
   // Opening a bucket would create it, and only nodes know for how long it keeps a lease.
   const exists = (yield* Bucket.names).includes(leases)
-  return exists ? (yield* (yield* Bucket.open(leases, Schema.String)).keys).toSorted() : []
+  return exists ? Option.some(yield* Bucket.open(leases, Schema.String)) : Option.none()
 })
 
 /** When a cluster was created. A later cluster of the same name has a different time. */

@@ -1,0 +1,30 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Duration, Effect } from "effect"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import * as Bucket from "../../nats/Bucket.ts"
+import * as Lease from "../../nats/Lease.ts"
+import { jetStream } from "../../nats/Nats.ts"
+import { ClusterName } from "../../nats/NatsCluster.ts"
+import * as NatsServer from "../../testbed/NatsServer.ts"
+
+const cluster = ClusterName.make("test")
+const nodes = [NodeId.make("n0"), NodeId.make("n1")]
+
+describe.skipIf(!NatsServer.isInstalled)("the lease of a node", () => {
+  it.live("is looked up without creating a bucket or a consumer", () =>
+    Effect.gen(function* () {
+      const taken = Effect.forEach(nodes, (node) => Lease.isTaken(cluster, node))
+      assert.deepStrictEqual(yield* taken, [false, false])
+      assert.deepStrictEqual(yield* Bucket.names, [])
+      yield* Lease.take(cluster, nodes, nodes[1])
+      assert.deepStrictEqual(yield* taken, [false, true])
+      const api = yield* jetStream
+      const account = yield* Effect.promise(() => api.jetstreamManager().then((manager) => manager.getAccountInfo()))
+      assert.strictEqual(account.consumers, 0)
+    }).pipe(
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected),
+      Effect.provideService(Lease.LeaseTime, Duration.minutes(10))
+    )
+  )
+})
