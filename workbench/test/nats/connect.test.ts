@@ -1,3 +1,4 @@
+import { execFileSync, spawn } from "node:child_process"
 import { createServer } from "node:tls"
 import { join } from "node:path"
 import { assert, describe, it } from "@effect/vitest"
@@ -127,6 +128,48 @@ describe.skipIf(!NatsServer.isInstalled)("connecting to NATS", () => {
         assert.strictEqual(missing.text, `--nats-ca: the file ${folder}/none cannot be read`)
       }).pipe(Effect.provide(NatsServer.layer(["-c", `${folder}/nats.conf`])))
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+
+  it.live("reconnects with renewed credentials, and keeps them while their file is empty or missing", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const creds = `${yield* fileSystem.makeTempDirectoryScoped()}/ada.creds`
+      const [old, renewed] = [Operator.make(), Operator.make()]
+      const server = yield* NatsServer.configured(old.configuration)
+      yield* fileSystem.writeFileString(creds, old.credentials)
+      const layer = Nats.layer({ address: NatsServer.addressOf(server.url), creds }, { waits: true })
+      const { closed, reconnections } = Context.get(yield* Layer.build(layer), Nats)
+      yield* fileSystem.writeFileString(server.file, renewed.configuration)
+      const write = (text: string) => fileSystem.writeFileString(creds, text)
+      for (const change of [write(renewed.credentials), write(""), fileSystem.remove(creds)]) {
+        const before = reconnections()
+        yield* Effect.all([change, server.kill, server.start])
+        yield* Effect.raceFirst(
+          until(() => reconnections() > before),
+          closed
+        )
+      }
+    }).pipe(quietly)
+  )
+
+  it.live("logs in with credentials from a pipe that is written once", () =>
+    Effect.gen(function* () {
+      const creds = `${yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()}/pipe`
+      const { configuration, credentials } = Operator.make()
+      const { url } = yield* NatsServer.configured(configuration)
+      execFileSync("mkfifo", [creds])
+      // A second read would block this thread. It gets a wrong login after a while, so the test fails instead.
+      const script = `const [pipe, first, second] = process.argv.slice(1)
+        fs.writeFileSync(pipe, first)
+        setInterval(() => fs.writeFileSync(pipe, second), 30_000)`
+      yield* Effect.acquireRelease(
+        Effect.sync(() =>
+          spawn(process.execPath, ["-e", script, "--", creds, credentials, Operator.make().credentials])
+        ),
+        (writer) => Effect.sync(() => writer.kill("SIGKILL"))
+      )
+      yield* connectTo(url, { creds }, { waits: false })
+    }).pipe(quietly)
   )
 
   it.live("encrypts the connection, verifies the server, and presents its own certificate", () =>
