@@ -1,3 +1,4 @@
+import { type AddressInfo, connect, createServer } from "node:net"
 import { assert, describe, it } from "@effect/vitest"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Context, Duration, Effect, FileSystem, Layer, Queue, References, Schedule, Schema } from "effect"
@@ -123,6 +124,46 @@ describe.skipIf(!NatsServer.isInstalled)("Nats", () => {
       assert.include((yield* Effect.flip(closed)).text, reason)
     }).pipe(quietly)
   )
+
+  it.live.each([
+    { when: "at its start", slow: [1, 2] },
+    { when: "at a reconnection", slow: [2, 3] }
+  ])("tries again after logins that are too slow for the server $when", ({ slow }) =>
+    Effect.gen(function* () {
+      const { url } = yield* NatsServer.configured("authorization { token: t0ken, timeout: 1 }")
+      const address = NatsServer.addressOf(`nats://t0ken@${yield* withholdingLogins(url, slow)}`)
+      const nats = Context.get(yield* Layer.build(Nats.layer({ address }, { waits: true })), Nats)
+      yield* nats.request((connection) => connection.reconnect())
+      const reconnected = Effect.repeat(Effect.sleep("20 millis"), { until: () => nats.reconnections() > 0 })
+      yield* Effect.raceFirst(reconnected, nats.closed)
+    }).pipe(quietly)
+  )
+
+  it.live("ends if a restarted server refuses its login", () =>
+    Effect.gen(function* () {
+      const server = yield* NatsServer.configured("")
+      const { closed, connection } = yield* connectedTo(server)
+      yield* (yield* FileSystem.FileSystem).writeFileString(server.file, "authorization { token: t0ken }")
+      yield* Effect.andThen(server.kill, server.start)
+      assert.match((yield* Effect.flip(closed)).text, /^Authorization Violation: check --nats-user/)
+      yield* Effect.promise(() => connection.closed())
+    }).pipe(quietly)
+  )
+})
+
+/** The address of a proxy that withholds the client's data on the connections with these numbers, counted from 1. */
+const withholdingLogins = Effect.fnUntraced(function* (url: string, numbers: ReadonlyArray<number>) {
+  let count = 0
+  const proxy = createServer((client) => {
+    const server = connect(Number(new URL(url).port), "127.0.0.1").on("error", () => client.destroy())
+    client.on("error", () => {}).on("close", () => server.destroy())
+    server.pipe(client)
+    const isWithheld = numbers.includes(++count)
+    client.on("data", (data) => isWithheld || server.write(data))
+  })
+  yield* Effect.callback((resume) => void proxy.listen(0, "127.0.0.1", () => resume(Effect.void)))
+  yield* Effect.addFinalizer(() => Effect.sync(() => proxy.close()))
+  return `127.0.0.1:${(proxy.address() as AddressInfo).port}`
 })
 
 const connectedTo = ({ url }: { readonly url: string }) =>
