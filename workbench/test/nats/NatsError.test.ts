@@ -4,6 +4,8 @@ import { fromClient } from "../../nats/NatsError.ts"
 
 const named = (name: string, message = "") => Object.assign(new Error(message), { name })
 
+const textFor = (subject: string) => fromClient(new NoRespondersError(subject)).text
+
 describe("an error of the client", () => {
   it("is definite if the request had no effect, and indefinite if that is unknown", () => {
     assert.strictEqual(fromClient(named("JetStreamNotEnabled"))._tag, "Disconnected")
@@ -16,7 +18,6 @@ describe("an error of the client", () => {
   })
 
   it("suggests a removed bucket only if the unanswered request was addressed to a bucket", () => {
-    const textFor = (subject: string) => fromClient(new NoRespondersError(subject)).text
     assert.include(textFor("$KV.values.k"), "was removed")
     assert.include(textFor("$JS.API.DIRECT.GET.KV_values.$KV.values.k"), "was removed")
     assert.notInclude(textFor("$JS.API.STREAM.NAMES"), "was removed")
