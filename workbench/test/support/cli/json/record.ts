@@ -23,7 +23,8 @@ const releases = [
   "de71d8da",
   "a079e524",
   "ab14b9c6",
-  "f6ba0000"
+  "f6ba0000",
+  "3217e999"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
