@@ -1,5 +1,5 @@
 /** Coordinates the users of one log: it belongs to at most one fold, and is never opened during a write. */
-import { Context, Effect, Ref, type Schema, type Scope, Semaphore } from "effect"
+import { Context, Effect, Ref, type Scope, Semaphore } from "effect"
 import { StorageError } from "./StorageError.ts"
 
 export interface LogAccess {
@@ -14,10 +14,10 @@ export interface LogAccess {
 }
 
 /**
- * The schema with which a fold is opening its log. It is a reference, so it passes through every `Storage` that wraps
- * another. The schema distinguishes the fold's log from a log that such a wrapper opens for itself.
+ * The name of the log that a fold is opening. It is a reference, so it passes through every `Storage` that wraps
+ * another. If such a wrapper opens a log of another name, that log does not count as the fold's log.
  */
-export const RecordOfFold = Context.Reference<Schema.Top | undefined>("glomers/services/LogAccess/RecordOfFold", {
+export const LogOfFold = Context.Reference<string | undefined>("glomers/services/LogAccess/LogOfFold", {
   defaultValue: () => undefined
 })
 

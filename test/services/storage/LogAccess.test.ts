@@ -73,10 +73,19 @@ describe("the log of a fold", () => {
     Effect.gen(function* () {
       const inner = yield* Storage
       const indexing = {
-        open: (name, record) => Effect.andThen(inner.open("index", Schema.Int), inner.open(name, record))
+        open: (name, record) => Effect.andThen(inner.open("index", Schema.Any), inner.open(name, record))
       }
       const both = Effect.andThen(local, Replicated.local("others", highest))
       assert.isTrue(yield* Effect.isSuccess(Effect.provideService(both, Storage, indexing)))
+    }).pipe(Effect.provide(nodeWithDisk))
+  )
+
+  it.effect("refuses a second fold through a wrapper of the storage that encodes its records", () =>
+    Effect.gen(function* () {
+      const inner = yield* Storage
+      const encoding = { open: (name, record) => inner.open(name, Schema.fromJsonString(record)) }
+      const both = Effect.provideService(Effect.andThen(local, local), Storage, encoding)
+      assert.include((yield* Effect.flip(both)).text, "already belongs to a fold")
     }).pipe(Effect.provide(nodeWithDisk))
   )
 })
