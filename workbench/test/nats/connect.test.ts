@@ -130,7 +130,7 @@ describe.skipIf(!NatsServer.isInstalled)("connecting to NATS", () => {
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
 
-  it.live("reconnects with renewed credentials, and keeps them while their file is empty or missing", () =>
+  it.live("reconnects with renewed credentials, and keeps them while their file is refused, empty or missing", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const creds = `${yield* fileSystem.makeTempDirectoryScoped()}/ada.creds`
@@ -141,7 +141,12 @@ describe.skipIf(!NatsServer.isInstalled)("connecting to NATS", () => {
       const { closed, reconnections } = Context.get(yield* Layer.build(layer), Nats)
       yield* fileSystem.writeFileString(server.file, renewed.configuration)
       const write = (text: string) => fileSystem.writeFileString(creds, text)
-      for (const change of [write(renewed.credentials), write(""), fileSystem.remove(creds)]) {
+      for (const change of [
+        write(renewed.credentials),
+        write(Operator.make().credentials),
+        write(""),
+        fileSystem.remove(creds)
+      ]) {
         const before = reconnections()
         yield* Effect.all([change, server.kill, server.start])
         yield* Effect.raceFirst(
