@@ -71,7 +71,7 @@ export interface RunningNode {
 
   /**
    * Ends the node at once, and clears its memory. A layer's finalizers reach neither network nor disk. Those that wait
-   * go on in the background, for at most ten simulated minutes, and the end of the test waits for them.
+   * go on in the background, for five simulated minutes. The test's end waits for them, and adds five more.
    */
   readonly crash: Effect.Effect<void>
 
