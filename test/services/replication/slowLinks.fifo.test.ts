@@ -195,6 +195,9 @@ describe("replication on slow links", () => {
       yield* cluster.burst("n0", 30)
       yield* TestClock.adjust("1 second")
       yield* cluster.heal
+      // n1 keeps the pushes that arrive during the snapshot, so it needs an item of n0's log only if a push is lost.
+      let losses = 0
+      yield* cluster.lose(({ body }) => JSON.stringify(body).includes('"33 ') && losses++ === 0)
       yield* atRate(25, "1 second", () => cluster.add("n0"))
       assert.strictEqual(yield* cluster.count("n1"), 55)
       const snapshots = cluster.sent.flatMap(({ body }) => (body.type === "snapshot of set_ok" ? [body["number"]] : []))

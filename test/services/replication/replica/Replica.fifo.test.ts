@@ -6,7 +6,7 @@ import * as Status from "../../../../src/services/replication/replica/Status.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
 import { deliversEverything, dropsEverything, Fate } from "../../../support/services/replication/fates.ts"
 import * as Machines from "../../../support/services/replication/Machines.ts"
-import { defaultLimits } from "../../../../src/services/shared/NodeLimits.ts"
+import { defaultLimits, earlySnapshots, makeLimits } from "../../../../src/services/shared/NodeLimits.ts"
 
 const retained = ({ machines }: Machines.Machines) => machines.map(({ replica }) => Status.of(replica).retained())
 
@@ -41,6 +41,42 @@ describe("step", () => {
     assert.deepStrictEqual(retained(cluster), [defaultLimits.retainedItems / 2, 0])
     cluster.settle(10)
     assert.deepStrictEqual(Logs.counts(cluster.machines[1]!.replica.logs), [0, defaultLimits.retainedItems + 1])
+  })
+
+  it.each([
+    { missed: 8, isSnapshot: false },
+    { missed: 9, isSnapshot: true }
+  ])(
+    "sends a snapshot early in a user's test, to a peer that lacks over 8 items: $missed",
+    ({ isSnapshot, missed }) => {
+      const cluster = Machines.make({ size: 2, topology: Topology.direct, limits: earlySnapshots })
+      Array.from({ length: missed }, () => cluster.append(0))
+      cluster.settle(1, () => true)
+      cluster.settle(5, ({ event }) => event === "fetch")
+      assert.strictEqual(cluster.machines[1]!.state.size === 0, isSnapshot)
+      cluster.settle(5)
+      Machines.isWhole(cluster)
+    }
+  )
+
+  it.each([1, 2])("keeps all items beyond every limit if no snapshot can replace them, in a cluster of %i", (size) => {
+    const limits = makeLimits({ retainedItems: 2, retainedCharacters: 10, repairedItems: 1 })
+    const cluster = Machines.make({ size, topology: Topology.direct, hasSnapshots: false, limits })
+    Array.from({ length: 5 }, () => cluster.append(0))
+    cluster.settle(1, () => true)
+    cluster.settle(20)
+    assert.deepStrictEqual(retained(cluster), Array(size).fill(5))
+  })
+
+  it("tells a peer whose clock was set back to open a newer log, in the reply to its first request", () => {
+    const cluster = Machines.make({ size: 2, topology: Topology.direct })
+    const incarnation = () => ownLog(cluster.machines[1]!.replica).incarnation
+    cluster.settle(2)
+    const earlier = incarnation()
+    cluster.restart(1, 990)
+    cluster.deliver(0)
+    cluster.deliver(0)
+    assert.isAbove(incarnation(), earlier)
   })
 
   it("asks a peer for its view until the peer answers, even if the peer sends nothing else", () => {
@@ -167,5 +203,17 @@ describe("a push in a full mesh", () => {
   it("reaches the nodes that missed the first message through other nodes", () => {
     const { reached } = spread(60, (src, dest) => src === 0 && dest % 2 === 1)
     assert.isAtLeast(reached, 57)
+  })
+})
+
+describe("a push through relays", () => {
+  it("reaches all nodes without a repair, although the hub sends to only √n of them", () => {
+    const cluster = Machines.make({ size: 5, topology: Topology.hubs })
+    cluster.network.length = 0
+    cluster.append(0)
+    cluster.fire(0, "flush")
+    assert.lengthOf(cluster.network, 2)
+    Array.from({ length: 4 }, () => cluster.deliver(0))
+    Machines.isWhole(cluster)
   })
 })

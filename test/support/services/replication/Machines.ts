@@ -13,7 +13,7 @@ import * as Replica from "../../../../src/services/replication/replica/Replica.t
 import type * as ReplicaEvent from "../../../../src/services/replication/replica/ReplicaEvent.ts"
 import { neighbourhood, neighbours, type Topology } from "../../../../src/services/replication/Topology.ts"
 import * as RepairPolicy from "../../../../src/services/replication/RepairPolicy.ts"
-import { defaultLimits } from "../../../../src/services/shared/NodeLimits.ts"
+import { defaultLimits, type NodeLimits } from "../../../../src/services/shared/NodeLimits.ts"
 
 type Item = readonly [log: string, seq: number]
 type State = Map<string, Array<Item>>
@@ -53,6 +53,7 @@ export interface Setting {
   readonly hasSnapshots?: boolean
   readonly maxItems?: number
   readonly awaitsSettling?: boolean
+  readonly limits?: NodeLimits
 }
 
 const nodes = (size: number) => Array.from({ length: size }, (_, index) => NodeId.make(`n${index}`))
@@ -65,7 +66,14 @@ export const total = (size: number): Topology => {
 
 const textOf = ([node, incarnation]: LogName) => `${node} ${incarnation}`
 
-export const make = ({ awaitsSettling = false, hasSnapshots = true, maxItems = 3, size, topology }: Setting) => {
+export const make = ({
+  awaitsSettling = false,
+  hasSnapshots = true,
+  limits = defaultLimits,
+  maxItems = 3,
+  size,
+  topology
+}: Setting) => {
   const nodeIds = nodes(size)
   let now = 0
   let started = 0
@@ -88,7 +96,7 @@ export const make = ({ awaitsSettling = false, hasSnapshots = true, maxItems = 3
         hasSnapshots,
         awaitsSettling,
         wantsConfirmation: false,
-        limits: defaultLimits,
+        limits,
         millis: RepairPolicy.millisOf(RepairPolicy.standard)
       },
       clock * 2 ** 14 + started,
