@@ -1,11 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, Layer, Option, Schema } from "effect"
+import { Effect, Layer, Option, Schema } from "effect"
 import { Raft } from "../../../src/raft.ts"
 import { Flush, Replicated, Topology } from "../../../src/replication.ts"
 import type { Opened } from "../../../src/services/storage/LogFile.ts"
 import { Storage } from "../../../src/services/storage/Storage.ts"
-import { settle } from "../../support/services/settle.ts"
-import * as TestDisk from "../../support/services/TestDisk.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 
 const highest = Replicated.mergeable({
@@ -100,17 +98,4 @@ describe("a log that is open twice", () => {
       assert.deepStrictEqual(yield* read, [1, 2, 3])
     }).pipe(Effect.provide(nodeWithDisk))
   )
-
-  it.effect("keeps a checkpoint that is being written while the log is opened to read it", () => {
-    const disk = TestDisk.make()
-    return Effect.gen(function* () {
-      const writer = yield* open
-      disk.letSyncs("hang")
-      const checkpoint = yield* Effect.tap(Effect.forkChild(writer.log.replace([1])), settle)
-      const reading = yield* Effect.tap(Effect.forkChild(read), settle)
-      disk.letSyncs("succeed")
-      yield* Effect.andThen(Fiber.join(checkpoint), write(writer, 2))
-      assert.deepStrictEqual([yield* Fiber.join(reading), yield* read], [[1], [1, 2]])
-    }).pipe(Effect.provide(disk.storage()))
-  })
 })

@@ -1,0 +1,35 @@
+/** Keeps two folds from sharing a log, which would mix their items after a restart. */
+import { Context, Effect, Exit, HashSet, Ref, type Scope } from "effect"
+import { StorageError } from "./StorageError.ts"
+
+/** The names of the logs that folds have open on one disk. */
+export type FoldNames = Ref.Ref<HashSet.HashSet<string>>
+
+export const make: Effect.Effect<FoldNames> = Ref.make(HashSet.empty())
+
+/** Opens a fold's log, and holds its name until the scope closes. Fails while another fold holds that name. */
+export const openExclusively = <A, R>(
+  names: FoldNames,
+  name: string,
+  open: Effect.Effect<A, StorageError, R>
+): Effect.Effect<A, StorageError, R | Scope.Scope> => {
+  const take = Effect.filterOrFail(
+    Ref.getAndUpdate(names, HashSet.add(name)),
+    (before) => !HashSet.has(before, name),
+    () => new StorageError({ text: `the log "${name}" already belongs to a fold: give each fold its own name` })
+  )
+  const free = Ref.update(names, HashSet.remove(name))
+  return Effect.acquireUseRelease(
+    take,
+    () => open,
+    (_, exit) => (Exit.isSuccess(exit) ? Effect.addFinalizer(() => free) : free)
+  )
+}
+
+/**
+ * The name of the log that a fold is opening. It is a reference, so it passes through every `Storage` that wraps
+ * another. If such a wrapper opens a log of another name, that log does not count as the fold's log.
+ */
+export const Opening = Context.Reference<string | undefined>("glomers/services/FoldNames/Opening", {
+  defaultValue: () => undefined
+})
