@@ -199,6 +199,7 @@ describe("replication on slow links", () => {
       let losses = 0
       yield* cluster.lose(({ body }) => JSON.stringify(body).includes('"33 ') && losses++ === 0)
       yield* atRate(25, "1 second", () => cluster.add("n0"))
+      assert.isAbove(losses, 0)
       assert.strictEqual(yield* cluster.count("n1"), 55)
       const snapshots = cluster.sent.flatMap(({ body }) => (body.type === "snapshot of set_ok" ? [body["number"]] : []))
       assert.deepStrictEqual(Array.dedupe(snapshots), [1])
