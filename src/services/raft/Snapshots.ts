@@ -170,7 +170,9 @@ export const onInstallSnapshot = (server: Server, from: NodeId, message: RaftMes
     return send(server, from, { _tag: "SnapshotReceived", term: server.term, index, received: 0, round: 0 })
   }
   if (index <= server.commit) {
-    return respond(size)
+    // Committed entries can differ after a restart without a disk. The leader would follow a response with entries that
+    // this server refuses, and then with the snapshot again, without a pause. Silence makes it wait for the next round.
+    return RaftLog.has(server.log, snapshot.lastIncluded) ? respond(size) : undefined
   }
   const known = first > 0 && server.incoming?.lastIncluded.index === index ? server.incoming.elements : []
   const early = server.earlyParts.filter(
