@@ -38,6 +38,13 @@ export const make = (time: VirtualTime): CrashedLayers => {
     return awaitUntil(starts, (giveUp) => time.afterRealWork(Math.max(1, ...starts.map(nanosLeft)), giveUp))
   })
 
+  const awaitTwice = Effect.gen(function* () {
+    yield* awaitUnfinished
+    unfinished.forEach(giveTime)
+    postponed.splice(0).forEach((timer) => timer())
+    yield* awaitUnfinished
+  })
+
   return {
     crashUnsafe: (starts, heldTimers) => {
       for (const start of starts) {
@@ -60,12 +67,7 @@ export const make = (time: VirtualTime): CrashedLayers => {
         postponed.push(timer)
       }
     },
-    awaitAll: Effect.gen(function* () {
-      yield* awaitUnfinished
-      unfinished.forEach(giveTime)
-      postponed.splice(0).forEach((timer) => timer())
-      yield* awaitUnfinished
-    })
+    awaitAll: Effect.suspend(() => (unfinished.size === 0 ? Effect.void : awaitTwice))
   }
 }
 
