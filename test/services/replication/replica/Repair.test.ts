@@ -49,10 +49,11 @@ describe("an idle cluster in which most nodes stay down", () => {
     }).pipe(Random.withSeed(seconds))
   )
 
-  it.effect("asks at most nine peers at a time, however many are silent", () =>
+  it.effect("asks at most nine peers at a time once a peer has reported, however many are silent", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { nodes: 15 })
-      yield* Effect.andThen(TestClock.adjust("1 second"), Effect.forEach(cluster.nodeIds.slice(1), cluster.crash))
+      // Until some peer has reported to n0, n0 asks a second set of peers too. Its first comparison gets such a report.
+      yield* Effect.andThen(TestClock.adjust("3 seconds"), Effect.forEach(cluster.nodeIds.slice(1), cluster.crash))
       yield* cluster.call("n0", Broadcast.broadcast, { message: "alone" })
       yield* TestClock.adjust("10 seconds")
       const counts = []
