@@ -2,7 +2,7 @@
 # Runs the tests of fibers on the oldest versions that the peer ranges of package.json admit. The order of fibers
 # depends on details of Effect's runtime and of Vitest's runner. It works on a copy, so the checkout keeps its packages.
 # It also runs the test of a fault that only the oldest Effect has, and the tests of the codec, which copies nodes of
-# Effect's syntax trees. The tests of a test node's clock and of slips depend on the runtime too.
+# Effect's syntax trees. The tests of a test node's clock, restart and slips depend on the runtime too.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PATH="$PWD/node_modules/.bin:$PATH"
@@ -37,4 +37,4 @@ export default {
   test: { isolate: false, maxWorkers: 1, testTimeout: 600_000, include: ["**/*.{test,oldest}.ts"] }
 }
 END
-node_modules/.bin/vitest run test/challenges/stepSize test/services/{transport/makeClockPatient,node/slips} test/protocol/{JsonCodec,everySchema,generatedSchemas} examples/wallet workbench/test/exports/vitest/{fibers,setup,runners.oldest,FailedTest,RealWork,TraceText} workbench/test/world/time/FiberRuntime
+node_modules/.bin/vitest run test/challenges/stepSize test/services/{transport/makeClockPatient,node/slips,node/withLateReplies} test/protocol/{JsonCodec,everySchema,generatedSchemas} examples/wallet workbench/test/exports/vitest/{fibers,setup,runners.oldest,FailedTest,RealWork,TraceText} workbench/test/world/time/FiberRuntime

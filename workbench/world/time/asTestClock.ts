@@ -14,7 +14,7 @@ export interface Simulation {
 export const asTestClock = (
   clock: Clock.Clock,
   { hold, release, untilIdle }: Simulation
-): Omit<TestClock.TestClock, "stateUnsafe"> & { readonly isPatient: true } => {
+): Omit<TestClock.TestClock, "stateUnsafe"> & { readonly movesByItself: true } => {
   /** As on the `TestClock`, all fibers that wake meanwhile have run when it returns. */
   const adjust = (input: Duration.Input): Effect.Effect<void> => {
     const duration = Duration.fromInputUnsafe(input)
@@ -22,8 +22,8 @@ export const asTestClock = (
   }
   return {
     ...clock,
-    // Simulated time waits for all fibers already, so `makeClockPatient` leaves it alone.
-    isPatient: true,
+    // `isTestClock` reads this mark. Simulated time waits for all fibers already, and lets a call time out.
+    movesByItself: true,
     adjust,
     setTime: (millis) =>
       Effect.flatMap(clock.currentTimeMillis, (now) =>
