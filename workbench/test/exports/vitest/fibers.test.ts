@@ -26,7 +26,7 @@ import * as cluster from "../../../exports/vitest/cluster.ts"
 import * as FailedTest from "../../../exports/vitest/FailedTest.ts"
 import { run } from "../../../exports/vitest/simulated.ts"
 import { promised, unpromised } from "../../support/exports/vitest/idioms.ts"
-import { correct, racy } from "../../support/exports/vitest/races.ts"
+import { correct, overdraws, racy } from "../../support/exports/vitest/races.ts"
 
 const context = { task: { name: "never overdraws", file: { filepath: `${process.cwd()}/examples/wallet.test.ts` } } }
 const seeds = Array.from({ length: 1000 }, (_, index) => String(index + 1))
@@ -51,12 +51,6 @@ const simulate = <E>(program: Effect.Effect<unknown, E, Scope.Scope>, fibers?: F
 /** For failures that few seeds show. */
 const search = <E>(program: Effect.Effect<unknown, E, Scope.Scope>) =>
   firstFailure((seed) => run(program, seed, context), seeds.length)
-
-const overdraws = Effect.gen(function* () {
-  const wallet = yield* Ref.make(100)
-  yield* Effect.all([withdraw(wallet, 70), withdraw(wallet, 70)], { concurrency: 2 })
-  assert.strictEqual(yield* Ref.get(wallet), 30)
-})
 
 /** Interrupts a fiber that uses a semaphore, and expects the permit back. */
 const afterInterrupt = (use: (semaphore: Semaphore.Semaphore) => Effect.Effect<unknown>) =>

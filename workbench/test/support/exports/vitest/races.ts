@@ -1,6 +1,7 @@
 /** Programs with and without races, as tests for `it.simulated` and `glomers/fibers`. */
 import { assert } from "@effect/vitest"
 import { Deferred, Effect, Fiber, Queue, Ref, Semaphore } from "effect"
+import { withdraw } from "../../../../../examples/wallet.ts"
 
 /** Wrong: two callers can both find the slot empty, and load. */
 const makeCache = <A>(load: Effect.Effect<A>) =>
@@ -116,6 +117,13 @@ export const racy = {
     assert.notStrictEqual(a, b)
   })
 }
+
+/** The manual's wallet, whose two withdrawals can both pass the check. */
+export const overdraws = Effect.gen(function* () {
+  const wallet = yield* Ref.make(100)
+  yield* Effect.all([withdraw(wallet, 70), withdraw(wallet, 70)], { concurrency: 2 })
+  assert.strictEqual(yield* Ref.get(wallet), 30)
+})
 
 /** Tests that pass in every order of fibers. */
 export const correct = {
