@@ -1,7 +1,9 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, Option, Schema } from "effect"
+import { Effect, FileSystem, Layer, Option, Schema } from "effect"
 import { Raft } from "../../../src/raft.ts"
 import { Flush, Replicated, Topology } from "../../../src/replication.ts"
+import { Opening } from "../../../src/services/storage/FoldNames.ts"
 import type { Opened } from "../../../src/services/storage/LogFile.ts"
 import { Storage } from "../../../src/services/storage/Storage.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
@@ -56,6 +58,38 @@ describe("the log of a fold", () => {
       yield* Effect.scoped(Effect.flatMap(local, (fold) => fold.modify(() => [0, Option.some(7)])))
       yield* Effect.flip(Replicated.local("scores", { initial: "", item: Schema.String, apply: (_, item) => item }))
       assert.strictEqual(yield* (yield* local).get, 7)
+    }).pipe(Effect.provide(nodeWithDisk))
+  )
+
+  it.effect("is free before the file of its checkpoint closes, which takes time on a real disk", () =>
+    Effect.gen(function* () {
+      const real = yield* FileSystem.FileSystem
+      let whileClosing = Effect.void
+      const watched = {
+        ...real,
+        open: (path, options) =>
+          Effect.tap(
+            real.open(path, options),
+            Effect.addFinalizer(() => (path.endsWith(".new") ? whileClosing : Effect.void))
+          )
+      }
+      const storage = yield* Layer.build(Storage.layer(yield* real.makeTempDirectoryScoped())).pipe(
+        Effect.provideService(FileSystem.FileSystem, watched)
+      )
+      const asFold = (effect) => effect.pipe(Effect.provide(storage), Effect.provideService(Opening, "scores"))
+      const found = []
+      whileClosing = Effect.map(asFold(read), (records) => found.push(records))
+      yield* Effect.scoped(Effect.flatMap(asFold(open), ({ log }) => log.replace([7])))
+      assert.deepStrictEqual(found, [[7]])
+    }).pipe(Effect.provide(NodeServices.layer))
+  )
+
+  it.effect("advises a retried start to close the fold's scope, after which the start succeeds", () =>
+    Effect.gen(function* () {
+      const attempt = Effect.andThen(local, Effect.fail("not ready"))
+      const refusal = yield* attempt.pipe(Effect.retry({ times: 1 }), Effect.scoped, Effect.flip)
+      assert.match(refusal.text, /close the fold's scope before .* retry/)
+      yield* Effect.catch(Effect.scoped(attempt), () => local)
     }).pipe(Effect.provide(nodeWithDisk))
   )
 
