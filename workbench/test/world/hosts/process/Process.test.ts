@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Duration, Effect, Exit, Fiber, FileSystem, Logger, Option, Schedule, Scope } from "effect"
 import { Echo } from "../../../../../src/protocol/WorkloadCalls.ts"
 import * as Network from "../../../../world/network/Network.ts"
+import * as Process from "../../../../world/hosts/process/Process.ts"
 import { awaitGone, Count, fixture, logged, make, n0, n1 } from "../../../support/world/hosts/processCluster.ts"
 
 describe("Process", () => {
@@ -268,6 +269,20 @@ describe("Process", () => {
       }).pipe(Effect.provide(Logger.layer([Logger.make(({ message }) => void warnings.push(message))])))
       assert.lengthOf(warnings, 1)
       assert.match(String(warnings[0]), /^the logs of nodes can no longer be stored: .*ENOSPC/)
+    }).pipe(Effect.provide(NodeServices.layer))
+  )
+
+  it.live("keeps the stderr of a process that dies at its start, although the disk is slow", () =>
+    Effect.gen(function* () {
+      const fs = yield* FileSystem.FileSystem
+      const slow = { ...fs, open: () => Effect.succeed({ writeAll: () => Effect.sleep("500 millis") }) }
+      const { network } = yield* make("echo.mjs")
+      const logDirectory = yield* fs.makeTempDirectoryScoped()
+      const options = { bin: "sh", args: ["-c", "echo no settings >&2; exit 1"], network, logDirectory }
+      const host = yield* Effect.provideService(Process.make(options), FileSystem.FileSystem, slow)
+      const { log, text } = yield* Effect.flip((yield* host.start(n0)).failure)
+      assert.match(text, /^exited with code 1/)
+      assert.deepStrictEqual(log, ["no settings"])
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
