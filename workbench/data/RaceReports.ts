@@ -2,7 +2,7 @@
  * Finds the reports of race detectors in the log of a program: of `go build -race`, and of ThreadSanitizer for C, C++
  * and Rust. A report may be followed by millions of lines, so the log is read while it is written.
  */
-import { anyPlace, ownPlace } from "./Exceptions.ts"
+import { anyPlace, ownPlace } from "./StackFrames.ts"
 
 /** Two accesses to the same memory that nothing orders, the later access first. */
 export type Race = readonly [Access, Access]

@@ -5,6 +5,7 @@
  */
 import { Clock, Effect, Record, Schema } from "effect"
 import type { Quantiles } from "../checkers/Latency.ts"
+import * as LibraryLog from "../data/LibraryLog.ts"
 import * as EvidenceText from "../explain/EvidenceText.ts"
 import * as ReportTable from "../plan/ReportTable.ts"
 import { isSimulated, type TestPlan, withSeed } from "../plan/TestPlan.ts"
@@ -216,8 +217,17 @@ export const Failing = Schema.Struct({
 })
 export interface Failing extends Schema.Schema.Type<typeof Failing> {}
 
+/** A remark on a defect or a mistake that a node has survived in a valid run. */
+const Survived = Schema.Struct({ seed: Schema.Int, remark: Schema.String })
+export interface Survived extends Schema.Schema.Type<typeof Survived> {}
+
 /** The results of a range of seeds, and the real time they took. */
-export const Counted = Schema.Struct({ tally: Tally, failing: Schema.Array(Failing), millis: Schema.Number })
+export const Counted = Schema.Struct({
+  tally: Tally,
+  failing: Schema.Array(Failing),
+  survived: Schema.optionalKey(Schema.Array(Survived)),
+  millis: Schema.Number
+})
 export interface Counted extends Schema.Schema.Type<typeof Counted> {}
 
 /** Runs a plan with all seeds of a range. Fails with `CannotRun` unless it runs in simulated time. */
@@ -228,16 +238,20 @@ export const countSeeds = Effect.fn("countSeeds")(function* (plan: TestPlan, { f
   const beganMillis = yield* Clock.currentTimeMillis
   let tally = none
   const failing: Array<Failing> = []
+  const survived: Array<Survived> = []
+  const isNewRemark = LibraryLog.makeIsNew()
   for (let seed = first; seed <= last; seed++) {
     const outcome = yield* runSeed(withSeed(plan, seed))
     if (!isValid(outcome)) {
       const names = findings(outcome).map(({ name }) => name)
       const isNew = names.some((name) => tally.findings[name] === undefined)
       failing.push({ seed, findings: names, ...(isNew && { text: inWords(outcome) }) })
+    } else if (isJudged(outcome)) {
+      survived.push(...(outcome.remarks ?? []).filter(isNewRemark).map((remark) => ({ seed, remark })))
     }
     tally = add(tally, of(outcome))
   }
-  return { tally, failing, millis: (yield* Clock.currentTimeMillis) - beganMillis } satisfies Counted
+  return { tally, failing, survived, millis: (yield* Clock.currentTimeMillis) - beganMillis } satisfies Counted
 })
 
 const runSeed = (plan: TestPlan): Effect.Effect<RunOutcome, CannotRun> =>

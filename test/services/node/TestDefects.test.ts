@@ -16,10 +16,11 @@ const outcomeOf = Effect.fnUntraced(function* (start, test) {
   return { passed, printed: printed.flat() }
 })
 
+const callTwice = (node) =>
+  Effect.catch(node.call(Echo.echo, { echo: "first" }), () => node.call(Echo.echo, { echo: "last" }))
+
 describe("the stack behind an error 13", () => {
   const start = TestNode.start(Echo.toLayer({ echo: ({ echo }) => throwing(echo) }), { strict: true })
-  const callTwice = (node) =>
-    Effect.catch(node.call(Echo.echo, { echo: "first" }), () => node.call(Echo.echo, { echo: "last" }))
 
   it.effect("is printed for the last such error of a failing test", () =>
     Effect.map(outcomeOf(start, callTwice), ({ passed, printed }) => {

@@ -5,6 +5,7 @@
  * stored. A few more are printed with the command that repeats them.
  */
 import { Console, Effect, FiberSet, Path, Semaphore } from "effect"
+import * as LibraryLog from "../../../data/LibraryLog.ts"
 import * as FailureText from "../../../plan/FailureText.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
 import { withSeed } from "../../../plan/TestPlan.ts"
@@ -13,7 +14,7 @@ import { type Output, pathInStore } from "../../output/Output.ts"
 import * as ProgressLine from "../../output/ProgressLine.ts"
 import * as RepeatCommand from "../../output/RepeatCommand.ts"
 import type { SweepRecord } from "../../../stored-runs/SweepRecord.ts"
-import type { Failing } from "../../../search/Tally.ts"
+import type { Failing, Survived } from "../../../search/Tally.ts"
 import * as ThreadPool from "../../threads/ThreadPool.ts"
 
 /** The number of seeds printed for each finding. All seeds are stored in the folder of the sweep. */
@@ -70,7 +71,14 @@ export const make = Effect.fn("FailureExamples.make")(function* (
     }
   })
 
+  const isNew = LibraryLog.makeIsNew()
+
   return {
+    /** Prints a defect or a mistake of a valid run, once for the whole sweep. */
+    addSurvived: ({ remark, seed }: Survived) =>
+      Effect.suspend(() =>
+        isNew(remark) ? print(`${titleOf(seed)}: valid\n  note: ${remark}\n  Again: ${commandOf(seed)}\n`) : Effect.void
+      ),
     add: (failing: ReadonlyArray<Failing>) => Effect.forEach(failing, show, { discard: true }),
     /** The stored runs, by finding. */
     shown: () => Object.fromEntries([...shown].filter(([, run]) => run !== "")),

@@ -120,6 +120,7 @@ const run = Effect.fnUntraced(
       countAll(folder, record, workers, {
         shown: examples.shown,
         failed: examples.add,
+        survived: examples.addSurvived,
         counted: (record) =>
           Tally.isHopeless(record.tally, enoughRuns)
             ? cannotRun(Tally.whyHopeless(record.tally))

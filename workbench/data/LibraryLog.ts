@@ -1,0 +1,83 @@
+/**
+ * Reads the log entries in which a node on our own library reports a defect, or a handler's mistaken result. Every
+ * runner has a node's log, so all runners find these entries in the same way.
+ */
+import { truncate } from "./DisplayText.ts"
+import { ownPlace } from "./StackFrames.ts"
+
+/** Remarks on the logs of a run: the first defect of the first node that has any, and each mistaken result once. */
+export const remarks = (logs: Readonly<Record<string, ReadonlyArray<string>>>): ReadonlyArray<string> => {
+  const defects = Object.entries(logs).flatMap(([node, log]) => {
+    const entry = log.find((line) => defectEntry.test(line))
+    return entry === undefined ? [] : `${node}${hadDefect}${readable(entry)}`
+  })
+  const mistakes = Object.values(logs).flatMap((log) => log.flatMap((line) => mistakeEntry.exec(line)?.[1] ?? []))
+  return [...defects.slice(0, 1), ...new Set(mistakes)]
+}
+
+/** Whether a text has one of these {@link remarks}. They name a likely cause of a failure, so they are printed first. */
+export const isRemark = (text: string): boolean => text.includes(hadDefect) || text.includes(repliedOk)
+
+/** Makes a filter for many runs. It passes only these {@link remarks}: one defect, and each mistaken result once. */
+export const makeIsNew = (): ((remark: string) => boolean) => {
+  const seen = new Set<string>()
+  return (remark) => {
+    // The node and the values in an exception vary with the seed.
+    const kind = remark.includes(hadDefect) ? hadDefect : remark
+    if (!isRemark(remark) || seen.has(kind)) {
+      return false
+    }
+    seen.add(kind)
+    return true
+  }
+}
+
+/**
+ * Shortens an entry about a defect to its place, its exception, and its handler or timer, as in
+ * `node.ts:9: TypeError: … (in the timer gossip)`. The error that ends a process loses its prefix, and any other line
+ * stays as it is.
+ */
+export const readable = (line: string): string => {
+  const entry = defectEntry.exec(line)
+  if (entry === null) {
+    return line.replace(finalErrorPrefix, "")
+  }
+  const { background, cause = "", part } = entry.groups!
+  const [heading = "", ...frames] = unescaped(cause).split(/\n(?= {4,}at )/)
+  const owner = ownerIn(line.slice(entry[0].length)) ?? background ?? `a ${part ?? "timer"}`
+  const exception = `${truncate(heading.replaceAll(/\s+/g, " "), maxLength)} (in ${unescaped(owner)})`
+  const place = ownPlace(frames)
+  return place === undefined ? exception : `${place}: ${exception}`
+}
+
+/** The handler or timer that the annotations at the end of an entry name. They are missing if the line was cut. */
+const ownerIn = (end: string): string | undefined => {
+  const [, key, name] = /.* (type|timer)=(".*?"|\S+)/.exec(end.slice(-maxLength)) ?? []
+  return key && `${key === "type" ? "the handler of" : "the timer"} ${name}`
+}
+
+const unescaped = (text: string): string =>
+  text.replaceAll(/\\([nrt"\\])/g, (_, escaped: string) => JSON.parse(`"\\${escaped}"`))
+
+const maxLength = 300
+
+const hadDefect = " had a defect: "
+const repliedOk = " replied ok, but returned "
+
+/** The pattern of an entry in Effect's `logfmt`. It is anchored and bounded, because a node may log any long text. */
+const entryOf = (rest: string): RegExp =>
+  new RegExp(String.raw`^timestamp=\S+ level=\w+ (?:fiber=\S+ )?message=${rest}`)
+
+const defectMessages = [
+  '"A (?<part>handler|finalizer|state machine) died"',
+  // Without the second message, the timer has failed with an expected error.
+  '"A timer failed, it will run again" message=defect',
+  '"Died in the background: (?<background>.{1,200}?)"'
+]
+
+const defectEntry = entryOf(String.raw`(?:${defectMessages.join("|")}) cause="(?<cause>(?:[^"\\]|\\.){0,4000})`)
+
+/** Effect's `runMain` logs the error that ends a process in another format, with each frame in a line of its own. */
+const finalErrorPrefix = /^\[[\d:.]{12}\] ERROR \(#\d+\): /
+
+const mistakeEntry = entryOf(`"(The handler of [^"]{1,200}${repliedOk}[^"]{1,200})"`)

@@ -1,0 +1,16 @@
+import { assert, it } from "@effect/vitest"
+import { withOwnFrames } from "../../data/StackFrames.ts"
+
+it("keeps the message and the own frames of a trace, without their folders", () => {
+  const message = ["Error: a/b is no string", '  at ["SHOP_NAME"]']
+  const frames = [
+    "    at load (file:///my shop/node.ts:9:12)",
+    "    at /my shop/main.ts:3:1",
+    "    at file:///my shop/node_modules/effect/dist/internal/effect.js:850:19"
+  ]
+  assert.deepStrictEqual(withOwnFrames([...message, ...frames].join("\n")).split("\n"), [
+    ...message,
+    "    at load (node.ts:9:12)",
+    "    at main.ts:3:1"
+  ])
+})
