@@ -24,7 +24,8 @@ const releases = [
   "a079e524",
   "ab14b9c6",
   "f6ba0000",
-  "3217e999"
+  "3217e999",
+  "9ae45a20"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
