@@ -140,7 +140,7 @@ const points = (
   data,
   color,
   symbolSize,
-  label: { show: true, formatter: "{b}", position, distance: labelDistance, color, fontSize: 11, ...halo },
+  label: { show: true, formatter: "{b}", position, distance: labelDistance, color, opacity: 1, fontSize: 11, ...halo },
   labelLine: { show: true, lineStyle: { color, width: 0.7 } },
   labelLayout
 })
@@ -165,7 +165,8 @@ const apart = (symbols: ReadonlyArray<Rectangle>) => {
     )
     const inside = moves.filter(({ area }) => area.x >= plot.x && area.x + width <= size.width)
     const { area, toRight } = inside.find(({ area }) => !taken.some((other) => overlap(other, area))) ?? moves[0]!
-    taken.push(area)
+    // The margin keeps two labels in a row from reading as one name.
+    taken.push({ ...area, x: area.x - labelDistance, width: width + 2 * labelDistance })
     return {
       x: toRight ? area.x : area.x + width,
       y: area.y + area.height / 2,
@@ -193,9 +194,12 @@ const shifts = [0, ...Array.from({ length: 20 }, (_, index) => 4 * (index + 1)).
 const overlap = (a: Rectangle, b: Rectangle): boolean =>
   a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height
 
-/** Pixels. The room right of the plot is for labels. */
-const size = { width: 1200, height: 860 }
-const plot: Rectangle = { x: 80, y: 80, width: 960, height: 720 }
+/**
+ * Pixels. The picture is about as wide as the text of a page, so its labels stay readable there.
+ * The room right of the plot is for labels.
+ */
+const size = { width: 900, height: 1000 }
+const plot: Rectangle = { x: 70, y: 80, width: 740, height: 860 }
 const symbolSize = 8
 const labelDistance = 7
 /** Keeps a label readable where a line crosses it. */
