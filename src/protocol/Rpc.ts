@@ -1,5 +1,8 @@
 /**
- * A remote procedure call as one value, so that neither a handler nor a caller can pair a request with the wrong reply.
+ * Defines a remote procedure call by its name and the schemas of its request and reply. `node.call` sends such a call,
+ * and `node.handle` or a group of `Rpcs` answers it.
+ *
+ * A call is one value, so neither a handler nor a caller can pair a request with the wrong reply.
  *
  * Why not `effect/rpc` with a protocol for Maelstrom's envelope? There, each call has its own error schema inside an
  * encoded exit, while Maelstrom has one table of numbered codes for all calls and services, each definite or

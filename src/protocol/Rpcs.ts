@@ -71,7 +71,20 @@ type Checked<R extends ReadonlyArray<AnyRpc>, Seen = Reserved> = R extends reado
     ]
   : readonly []
 
-/** Makes a group of calls. Two calls of the same type, or one named `calls`, `toLayer` or `of`, are type errors. */
+/**
+ * Makes a group of calls. Two calls of the same type, or one named `calls`, `toLayer` or `of`, are type errors.
+ *
+ * ```ts
+ * const Greeter = Rpcs.make(
+ *   Rpc.make("greet", { request: { name: Schema.String }, reply: { text: Schema.String } }),
+ *   Rpc.make("ping")
+ * )
+ * const layer = Greeter.toLayer({
+ *   greet: ({ name }) => Effect.succeed({ text: `Hello, ${name}` }),
+ *   ping: () => Effect.succeed({})
+ * })
+ * ```
+ */
 export const make = <const R extends ReadonlyArray<AnyRpc>>(...rpcs: R & Checked<R>): Rpcs<R[number]> => {
   type Build = AnyHandlers | Effect.Effect<AnyHandlers>
   const byType = Object.fromEntries(rpcs.map((rpc) => [rpc.type, rpc]))

@@ -13,6 +13,7 @@ import type { AnyWorkload } from "../workloads/Workload.ts"
 /** The program that each node runs, and where its stderr goes. */
 export type Program = Omit<ProcessNodes.Options, "network">
 
+/** The controls of a test of processes in real time. */
 export interface Setting extends TestProgram.RealTimeControls {}
 
 /**

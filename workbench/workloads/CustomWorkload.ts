@@ -57,6 +57,7 @@ export interface Options<Op extends CustomInvocation, Output> extends Clients<Op
 
 /** The results of a custom workload: its validity and the names of its anomalies. */
 export const Results = JepsenKeys.struct({ validity: Validity, anomalyTypes: Schema.Array(Schema.String) })
+/** The validity of a run of a custom workload, and the names of its anomalies. */
 export interface Results extends Schema.Schema.Type<typeof Results> {}
 
 /**

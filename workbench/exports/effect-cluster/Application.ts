@@ -75,6 +75,7 @@ export interface Runner extends RunningNode {
   readonly restart: Effect.Effect<void, NodeFailed>
 }
 
+/** The runners, the database and the network of a simulated application. */
 export interface DataCentre<Size extends number = number> extends Pick<
   Simulation.SimulatedCluster,
   "partition" | "heal" | "journal"

@@ -29,6 +29,7 @@ export interface Connection {
   call<R extends AnyRpc>(rpc: R, request: Request<R>): Effect.Effect<Reply<R>, CallError>
 }
 
+/** The errors with which the call of a client can fail. */
 export type CallError = RpcError | MalformedReply
 
 /**

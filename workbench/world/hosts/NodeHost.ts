@@ -66,6 +66,7 @@ export interface NodeHost {
   start(id: NodeId): Effect.Effect<RunningNode, NodeFailed, Scope.Scope>
 }
 
+/** A node that a host has started, and the faults that a test can cause in it. */
 export interface RunningNode {
   readonly id: NodeId
 
