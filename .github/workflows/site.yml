@@ -28,9 +28,11 @@ jobs:
         with:
           node-version: 24
       - run: npm ci --no-audit --no-fund
+      # The site includes the API reference if `docs/api` exists.
+      - run: npm run docs
       - uses: actions/configure-pages@v6
         id: pages
-      # The same folder as in the gate. Only the preview of links needs to know the address.
+      # Only the preview of links needs to know the address.
       - run: npm run build:site
         env:
           SITE_URL: ${{ steps.pages.outputs.base_url }}

@@ -83,6 +83,9 @@ const bundle = async (input: string, format: "esm" | "iife"): Promise<string> =>
 /** The folders of the two manuals. Each has an index, `README.md`. */
 const manuals = ["docs", "workbench/docs"]
 
+/** The first page of the API reference, which exists only after `npm run docs`. */
+const apiReference = "docs/api/index.html"
+
 const leftOut = isPackaged ? manifest.files.flatMap((entry) => (entry.startsWith("!") ? `${entry.slice(1)}/` : [])) : []
 
 const files = manuals
@@ -401,7 +404,13 @@ const markdown = (page: string) => {
         const html = (row: ReadonlyArray<Tokens.TableCell>) => row.map(({ tokens }) => this.parser.parseInline(tokens))
         return table(html(header), rows.map(html))
       },
-      codespan: ({ text }) => `<code>${unbroken(text, flagOrName)}</code>`,
+      /** The path of the API reference becomes a link if the site has the reference. The repository does not. */
+      codespan({ text }) {
+        const code = `<code>${unbroken(text, flagOrName)}</code>`
+        return text === apiReference && files.includes(text)
+          ? `<a href="${posix.relative(posix.dirname(page), text)}">${code}</a>`
+          : code
+      },
       /** A link to a file that the site lacks becomes text. */
       link({ href, tokens }) {
         const [text, target] = [this.parser.parseInline(tokens), addressOf(page, href)]
