@@ -2,17 +2,19 @@
  * Reads the log entries in which a node on our own library reports a defect, or a handler's mistaken result. Every
  * runner has a node's log, so all runners find these entries in the same way.
  */
+import { Order } from "effect"
 import { truncate } from "./DisplayText.ts"
 import { ownPlace } from "./StackFrames.ts"
 
-/** Remarks on the logs of a run: the first defect of the first node that has any, and each mistaken result once. */
+/** Remarks on the logs of a run: the earliest defect by the nodes' own clocks, and each mistaken result once. */
 export const remarks = (logs: Readonly<Record<string, ReadonlyArray<string>>>): ReadonlyArray<string> => {
   const defects = Object.entries(logs).flatMap(([node, log]) => {
     const entry = log.find((line) => defectEntry.test(line))
-    return entry === undefined ? [] : `${node}${hadDefect}${readable(entry)}`
+    return entry === undefined ? [] : { time: entry.split(" ", 1)[0]!, text: `${node}${hadDefect}${readable(entry)}` }
   })
+  const earliest = defects.toSorted((left, right) => Order.String(left.time, right.time)).slice(0, 1)
   const mistakes = Object.values(logs).flatMap((log) => log.flatMap((line) => mistakeEntry.exec(line)?.[1] ?? []))
-  return [...defects.slice(0, 1), ...new Set(mistakes)]
+  return [...earliest.map(({ text }) => text), ...new Set(mistakes)]
 }
 
 /** Whether a text has one of these {@link remarks}. They name a likely cause of a failure, so they are printed first. */
@@ -43,11 +45,20 @@ export const readable = (line: string): string => {
     return line.replace(finalErrorPrefix, "")
   }
   const { background, cause = "", part } = entry.groups!
-  const [heading = "", ...frames] = unescaped(cause).split(/\n(?= {4,}at )/)
+  const errors = unescaped(cause).split(afterLastFrame).map(inOneLine).filter(Boolean)
   const owner = ownerIn(line.slice(entry[0].length)) ?? background ?? `a ${part ?? "timer"}`
-  const exception = `${truncate(heading.replaceAll(/\s+/g, " "), maxLength)} (in ${unescaped(owner)})`
+  return `${[...new Set(errors)].slice(0, maxErrors).join("; ")} (in ${unescaped(owner).replaceAll('"', "")})`
+}
+
+/** A cause has several errors if an error wraps another error, or if a clean-up has failed too. */
+const afterLastFrame = /\n(?! {4,}at )(?<=^ {4,}at .*\n)/m
+
+/** An error and its place, without the braces around a wrapped error. */
+const inOneLine = (error: string): string => {
+  const [heading = "", ...frames] = error.replace(/^[\s}]*/, "").split(/\n(?= {4,}at )/)
+  const text = truncate(heading.replaceAll(/\s+/g, " "), maxLength)
   const place = ownPlace(frames)
-  return place === undefined ? exception : `${place}: ${exception}`
+  return place === undefined ? text : `${place}: ${text}`
 }
 
 /** The handler or timer that the annotations at the end of an entry name. They are missing if the line was cut. */
@@ -59,6 +70,7 @@ const ownerIn = (end: string): string | undefined => {
 const unescaped = (text: string): string =>
   text.replaceAll(/\\([nrt"\\])/g, (_, escaped: string) => JSON.parse(`"\\${escaped}"`))
 
+const maxErrors = 4
 const maxLength = 300
 
 const hadDefect = " had a defect: "
@@ -75,7 +87,7 @@ const defectMessages = [
   '"Died in the background: (?<background>.{1,200}?)"'
 ]
 
-const defectEntry = entryOf(String.raw`(?:${defectMessages.join("|")}) cause="(?<cause>(?:[^"\\]|\\.){0,4000})`)
+const defectEntry = entryOf(String.raw`(?:${defectMessages.join("|")}) cause="(?<cause>(?:[^"\\]|\\.){0,16000})`)
 
 /** Effect's `runMain` logs the error that ends a process in another format, with each frame in a line of its own. */
 const finalErrorPrefix = /^\[[\d:.]{12}\] ERROR \(#\d+\): /

@@ -5,7 +5,7 @@ import { Timers } from "../../../src/index.ts"
 import * as LibraryLog from "../../data/LibraryLog.ts"
 import * as Simulation from "../../run/Simulation.ts"
 import { keepLast } from "../../world/hosts/NodeHost.ts"
-import { exception, layerOf } from "../fixtures/nodes/buggy.ts"
+import { bug, exception, layerOf } from "../fixtures/nodes/buggy.ts"
 
 const logOf = (layer) =>
   Simulation.run(layer, { size: 1 }, ({ nodes: [node] }) =>
@@ -17,7 +17,7 @@ const timer = (name, work) => Layer.effectDiscard(Timers.use((timers) => timers.
 describe("LibraryLog", () => {
   it.effect.each([
     { place: "timer", owner: "the timer round" },
-    { place: "schedule", owner: 'the timer "round"' },
+    { place: "schedule", owner: "the timer round" },
     { place: "handler", owner: "the handler of put" },
     { place: "receiver", owner: "the handler of tell" },
     { place: "fold", owner: "a state machine" },
@@ -27,6 +27,22 @@ describe("LibraryLog", () => {
       assert.deepStrictEqual(LibraryLog.remarks({ n0: [], n1: log, n2: log }), [
         `n1 had a defect: ${exception} (in ${owner})`
       ])
+    )
+  )
+
+  it.effect("names the earliest defect, because a later defect may follow from it", () =>
+    Effect.gen(function* () {
+      const logs = { n0: yield* logOf(layerOf("finalizer")), n1: yield* logOf(layerOf("timer")) }
+      assert.deepStrictEqual(LibraryLog.remarks(logs), [`n1 had a defect: ${exception} (in the timer round)`])
+    })
+  )
+
+  it.effect.each([
+    { error: "that another error wraps", work: Effect.orDie(Effect.try(bug)) },
+    { error: "in the clean-up after an error", work: Effect.ensuring(Effect.fail(new Error("a")), Effect.sync(bug)) }
+  ])("names an exception $error", ({ work }) =>
+    Effect.map(logOf(timer("round", work)), (log) =>
+      assert.include(LibraryLog.remarks({ n0: log })[0].replace("[cause]: ", ""), `; ${exception} (in the timer round)`)
     )
   )
 
@@ -52,7 +68,7 @@ describe("LibraryLog", () => {
 
   it.effect("restores the quotes and backslashes of an exception, and joins its lines", () =>
     Effect.map(logOf(timer("a round", Effect.die(new Error('no "a\\n"\n\ttype=b')))), (log) =>
-      assert.match(LibraryLog.remarks({ n0: log })[0], /: Error: no "a\\n" type=b \(in the timer "a round"\)$/)
+      assert.match(LibraryLog.remarks({ n0: log })[0], /: Error: no "a\\n" type=b \(in the timer a round\)$/)
     )
   )
 

@@ -35,6 +35,7 @@ describeProgram("a bug in a node on our library", (it) => {
 
     it.effect.each([
       { place: "start", reason: exception },
+      { place: "wrapper", reason: "no port\n    [cause]: Error: no file\n\n" },
       { place: "config", reason: "BUGGY_REGION" }
     ])(`is shown by glomers ${command} if a single node fails in its $place`, ({ place, reason }) =>
       Effect.map(run(command, place), ({ text }) => assert.include(text, reason))

@@ -14,7 +14,7 @@ const echoes = ({ nodes: [node] }) =>
 const runners = {
   cluster: (layer, seed, context) => cluster.run(layer, { size: 2, seed }, echoes, context),
   simulate: (layer, seed, context) =>
-    simulate.run(layer, { workload: "echo", nodeCount: 2, timeLimit: "1 second", strict: true, seed }, context)
+    simulate.run(layer, { workload: "echo", nodeCount: 1, timeLimit: "1 second", strict: true, seed }, context)
 }
 
 const makeContext = () => ({ task: { name: "echoes", file: { filepath: `${process.cwd()}/test/echo.test.ts` } } })
