@@ -41,12 +41,16 @@ const appendTo = (variable: string, text: string): void => {
 
 const nameOf = (test: TestCase): string => `${test.module.relativeModuleId} > ${test.fullName}`
 
-const reasonToSkip = ({ name }: TestCase): string | undefined =>
-  name === "can be skipped"
-    ? "to test skipping"
-    : name === "runs the real Maelstrom if it is installed"
-      ? "since no package has Maelstrom"
-      : undefined
+const reasonToSkip = ({ module, name }: TestCase): string | undefined => {
+  if (name === "can be skipped") {
+    return "to test skipping"
+  }
+  if (name === "runs the real Maelstrom if it is installed") {
+    return "since no package has Maelstrom"
+  }
+  // `tools/testOnNewerNode.sh` runs that file.
+  return module.relativeModuleId.endsWith("/temporalOf.test.ts") ? "since Temporal needs Node 26" : undefined
+}
 
 /** The command and the error of each failed test, or of the whole file if it failed outside of its tests. */
 const failuresOf = (module: TestModule): ReadonlyArray<string> => {
