@@ -3,6 +3,7 @@ import { Effect } from "effect"
 import { steps } from "../../explain/Facts.ts"
 import { claimOf } from "../support/explain/claims.ts"
 import { explain } from "../support/explain/mistakes.ts"
+import { script } from "../support/explain/script.ts"
 
 const slow = { nodeCount: 2, latency: "60 millis" } as const
 
@@ -23,6 +24,27 @@ describe("a fact", () => {
       assert.strictEqual(cause?.kind, "failed-handler")
       assert.deepStrictEqual(explanation!.facts, [])
     })
+  )
+
+  it.each([
+    { dest: "n1", value: 7, isOver: false },
+    { dest: "n2", value: 7, isOver: false },
+    { dest: "n1", value: 8, isOver: true }
+  ])(
+    "says that none followed a lost 7 only if that holds after the read too: $value to $dest",
+    ({ dest, isOver, value }) => {
+      const run = script("broadcast")
+      const write = run.call(0, { type: "broadcast", message: 7 }, 7, {})
+      run.fault("partition", ["isolated", { n0: [dest], [dest]: ["n0"] }], () =>
+        run.send("n0", dest, { type: "news", value: 7 }, false)
+      )
+      run.send("n0", "n1", { type: "hello" })
+      const read = run.call(1, { type: "read" }, null, { messages: [] }, [])
+      run.send("n0", dest, { type: "news", value })
+      const facts = { node: "n1", value: 7, known: write.index, wasAcknowledged: true, began: read.index - 1 }
+      const { explanation } = run.explain({ kind: "lost", ...facts, alike: undefined }, [write, read])
+      assert.containSubset(explanation!.facts.map(claimOf), [{ kind: "absent", counts: [{ fate: "lost" }], isOver }])
+    }
   )
 
   it.each([
