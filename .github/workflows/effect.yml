@@ -1,7 +1,7 @@
 # Runs the tests that depend on details of Effect and Vitest, which may change in any release: the order of fibers, the
 # clock of a test node, the codec of folds, and applications of Effect's cluster. The tests of Effect's own faults fail
-# once Effect has fixed them.
-name: newest effect
+# once Effect has fixed them. A second job runs the tests that depend on Node's version with the newest Node.
+name: newest effect and node
 
 on:
   schedule:
@@ -34,3 +34,17 @@ jobs:
           workbench/test/exports/vitest/fibers workbench/test/exports/vitest/setup workbench/test/world/time/FiberRuntime
       - run: tools/testFibersOnOldest.sh
         if: ${{ !cancelled() }}
+
+  node:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: latest
+          cache: npm
+      - run: npm ci --no-audit --no-fund
+      - run: tools/testOnNewerNode.sh
