@@ -22,5 +22,5 @@ echo "Testing on Node $(node --version)"
 # The pattern for the guests leaves out the folder `lockstep`, whose programs do not run on Node.
 node node_modules/vitest/vitest.mjs run --project unit --project program --project workbench --project exports \
   test/services/transport workbench/test/world/guests/*.test.ts \
-  workbench/test/{world/hosts,cli/process,cli/threads,data/Exceptions} \
+  workbench/test/{world/hosts,cli/process,cli/threads,data/Exceptions,data/LibraryLog} \
   workbench/test/exports/vitest/{RealWork,TraceText,programs}
