@@ -1,4 +1,4 @@
-/** Finds the requests of clients that reached their nodes so late that the nodes are not to blame for a timeout. */
+/** Finds the requests of clients that reached their nodes so late that their delay can explain a timeout. */
 import { isTimedOut } from "../checkers/Silences.ts"
 import { maxOf, minOf } from "../data/Extremes.ts"
 import { counted } from "../data/list.ts"
@@ -20,14 +20,18 @@ export const remarks = (record: Trace.Source & { history: History }, isRealTime:
     return []
   }
   const delivery = `The network delivered ${counted(late.length, "request")} late, by up to ${seconds(maxOf(late.map(delayOf)))}`
-  const fact = `${delivery}, and a client gave up after ${seconds(timeout)}.`
+  const fact = `${delivery}. Clients wait for ${seconds(timeout)}.`
   return [isRealTime ? `${fact} ${overload}` : fact]
 }
 
-/** Whether a request spent more than half of its client's timeout on its way to the node. */
-export const isLate = (request: Trace.Traced, timeoutNanos: number): boolean => delayOf(request) > timeoutNanos / 2
+/** The nanoseconds that do not count as the node's time for a request: the delay of a late request, or else 0. */
+export const excusedDelay = (request: Trace.Traced, timeoutNanos: number): number =>
+  isLate(request, timeoutNanos) ? delayOf(request) : 0
 
-const overload = "Unless the test makes messages that slow, other work or these nodes may have overloaded the machine."
+/** Whether a request spent more than half of its client's timeout on its way to the node. */
+const isLate = (request: Trace.Traced, timeoutNanos: number): boolean => delayOf(request) > timeoutNanos / 2
+
+const overload = "If the test's latency does not explain this, the machine may have been overloaded."
 
 /** The nanoseconds that a message took to arrive, or 0 if it never arrived. */
 const delayOf = ({ sent, received = sent }: Trace.Traced): number => received - sent

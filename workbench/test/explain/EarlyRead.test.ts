@@ -39,11 +39,19 @@ describe("an early read that lacks a value", () => {
 
   it.each([
     { how: "returned", before: ({ call }: Script) => call(1, { type: "read" }, null, { messages: [7] }, [7]) },
-    { how: "received", before: ({ send }: Script) => send("n0", "n1", { type: "tell", message: 7 }) }
+    { how: "received", before: ({ send }: Script) => send("n0", "n1", { type: "tell", message: 7 }) },
+    { how: "perhaps received", before: ({ send }: Script) => send("n0", "n1", { type: "tell", encoded: "Nw==" }) }
   ])("is wrong if its node had $how the value, although no final read succeeded", ({ before }) => {
     const { hints, ...rest } = explained(before, failedFinalRead)
     assert.deepStrictEqual(rest, { ...wrong, namesFinalReads: true })
     assert.notInclude(hints.join(), "allowed")
+  })
+
+  it.each([
+    { how: "returned", before: ({ call }: Script) => call(1, { type: "read" }, null, { messages: [8] }, [8]) },
+    { how: "acknowledged", before: ({ call }: Script) => call(1, { type: "broadcast", message: 8 }, 8, {}) }
+  ])("is wrong if it also lacks another value that its node had $how", ({ before }) => {
+    assert.containSubset(explained(before, failedFinalRead), wrong)
   })
 
   it("is wrong in a history without final reads", () => {

@@ -24,8 +24,8 @@ const transfer = (
   ]
 }
 
-/** Reports on one request, which arrives after `seconds`. Its client gives up at 5 s, and the node replies at 7 s. */
-const reported = (nodes: Nodes, seconds: number) => {
+/** Reports on one request, which arrives after `seconds`. Its client gives up at 5 s. */
+const reported = (nodes: Nodes, seconds: number, repliedAt = 7) => {
   const echo = { process: 0, f: "echo", value: "hi" }
   const history = [
     { ...echo, index: 0, type: "invoke", time: 0 },
@@ -33,7 +33,7 @@ const reported = (nodes: Nodes, seconds: number) => {
   ] as const
   const journal = [
     ...transfer(0, "c0", "n0", { type: "echo", echo: "hi", msg_id: 1 }, 0, seconds),
-    ...transfer(1, "n0", "c0", { type: "echo_ok", echo: "hi", in_reply_to: 1 }, 7, 7)
+    ...transfer(1, "n0", "c0", { type: "echo_ok", echo: "hi", in_reply_to: 1 }, repliedAt, repliedAt)
   ]
   const options = TestOptions.make({ nodeCount: 1, concurrency: 1 })
   const plan = { challenge: null, workload: "echo", nodes, options, limits: null, strict: false } as const
@@ -47,13 +47,17 @@ describe("a reply after the client's timeout", () => {
   })
 
   it.each([3, 7])("is blamed only on the network if a simulated request took %d s", (seconds) => {
-    const remark = `The network delivered 1 request late, by up to ${seconds}.0 s, and a client gave up after 5.0 s.`
+    const remark = `The network delivered 1 request late, by up to ${seconds}.0 s. Clients wait for 5.0 s.`
     assert.deepStrictEqual(reported(simulated, seconds), { isCalledSlow: false, remarks: [remark] })
+  })
+
+  it("is blamed on the node despite a late request if the node alone took longer than the timeout", () => {
+    assert.isTrue(reported(simulated, 3, 9).isCalledSlow)
   })
 
   it("may be due to an overloaded machine if the request reached a process late", () => {
     const { isCalledSlow, remarks } = reported(processes, 7)
     assert.isFalse(isCalledSlow)
-    assert.match(remarks.join(), /^The network delivered 1 request late, .* may have overloaded the machine\.$/)
+    assert.match(remarks.join(), /^The network delivered 1 request late, .* the machine may have been overloaded\.$/)
   })
 })
