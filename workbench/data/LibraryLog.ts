@@ -17,7 +17,7 @@ export const remarks = (logs: Readonly<Record<string, ReadonlyArray<string>>>): 
   return [...earliest.map(({ text }) => text), ...new Set(mistakes)]
 }
 
-/** Whether a text has one of these {@link remarks}. They name a likely cause of a failure, so they are printed first. */
+/** Whether a text has one of these {@link remarks}. They name a likely cause, so they are printed first. */
 export const isRemark = (text: string): boolean => text.includes(hadDefect) || text.includes(repliedOk)
 
 /** Makes a filter for many runs. It passes only these {@link remarks}: one defect, and each mistaken result once. */
