@@ -104,10 +104,13 @@ const layerOrExited = (args: ReadonlyArray<string>): Layer.Layer<NatsServer, Exi
  * on all of them only if asked to. They must know each other's ports before they start. Another process can take such a
  * port in the meantime, and the servers then start again on other ports.
  */
-export const layerThree = (args: ReadonlyArray<string> = []): Layer.Layer<NatsServer> =>
+export const layerThree = (args: Arguments = []): Layer.Layer<NatsServer> =>
   Layer.effectContext(Layer.build(layerThreeOrExited(args)).pipe(Effect.retry({ times: 3 }), Effect.orDie))
 
-const layerThreeOrExited = (args: ReadonlyArray<string>): Layer.Layer<NatsServer, Exited> =>
+/** The arguments of all servers, or of the server with an index. */
+type Arguments = ReadonlyArray<string> | ((index: number) => ReadonlyArray<string>)
+
+const layerThreeOrExited = (args: Arguments): Layer.Layer<NatsServer, Exited> =>
   Layer.effect(
     NatsServer,
     Effect.gen(function* () {
@@ -116,7 +119,8 @@ const layerThreeOrExited = (args: ReadonlyArray<string>): Layer.Layer<NatsServer
         routes,
         (route, index) => {
           const name = ["-n", `s${index}`, "--cluster_name", "three", "--cluster", route, "--routes", routes.join(",")]
-          return Effect.map(Layer.build(layerOrExited([...name, ...args])), Context.get(NatsServer))
+          const own = typeof args === "function" ? args(index) : args
+          return Effect.map(Layer.build(layerOrExited([...name, ...own])), Context.get(NatsServer))
         },
         { concurrency: "unbounded" }
       )
