@@ -5,6 +5,8 @@ import { counted } from "../data/list.ts"
 import { calls, type History } from "../record/History.ts"
 import { isClient } from "../record/isClient.ts"
 import * as Trace from "../record/Trace.ts"
+import { endOf, type Run } from "./IndexedRun.ts"
+import type { Proof } from "./Proof.ts"
 
 /** A remark on the late requests of a run in which a client timed out. Load can delay requests only in real time. */
 export const remarks = (record: Trace.Source & { history: History }, isRealTime: boolean): ReadonlyArray<string> => {
@@ -23,6 +25,17 @@ export const remarks = (record: Trace.Source & { history: History }, isRealTime:
   const fact = `${delivery}. Clients wait for ${seconds(timeout)}.`
   return [isRealTime ? `${fact} ${overload}` : fact]
 }
+
+/** The fact that explains the blamed operation of a proof, if its request arrived late and its client timed out. */
+export const facts = ({ requestsOf }: Run, { blamed }: Proof): ReadonlyArray<string> =>
+  blamed.slice(-1).flatMap((call) => {
+    const [request, waited] = [requestsOf(call).at(-1), endOf(call) - call.invocation.time]
+    if (!request || !call.completion || !isTimedOut(call.completion) || !isLate(request, waited)) {
+      return []
+    }
+    const { dest, src } = request.message
+    return `${src} timed out after ${seconds(waited)}, and its request took ${seconds(delayOf(request))} to reach ${dest}.`
+  })
 
 /** The nanoseconds that do not count as the node's time for a request: the delay of a late request, or else 0. */
 export const excusedDelay = (request: Trace.Traced, timeoutNanos: number): number =>

@@ -38,17 +38,19 @@ const reported = (nodes: Nodes, seconds: number, repliedAt = 7) => {
   const options = TestOptions.make({ nodeCount: 1, concurrency: 1 })
   const plan = { challenge: null, workload: "echo", nodes, options, limits: null, strict: false } as const
   const { anomalies, remarks = [] } = reportOf(plan, { history, journal, originNanos: 0, logs: {} })
-  return { isCalledSlow: anomalies.some(({ cause }) => cause?.kind === "late-reply"), remarks }
+  const fact = anomalies[0]!.explanation!.facts.find((text) => text.includes("timed out"))
+  return { fact, isCalledSlow: anomalies.some(({ cause }) => cause?.kind === "late-reply"), remarks }
 }
 
 describe("a reply after the client's timeout", () => {
   it("is blamed on the node if the request arrived in good time", () => {
-    assert.deepStrictEqual(reported(processes, 2), { isCalledSlow: true, remarks: [] })
+    assert.deepStrictEqual(reported(processes, 2), { fact: undefined, isCalledSlow: true, remarks: [] })
   })
 
   it.each([3, 7])("is blamed only on the network if a simulated request took %d s", (seconds) => {
     const remark = `The network delivered 1 request late, by up to ${seconds}.0 s. Clients wait for 5.0 s.`
-    assert.deepStrictEqual(reported(simulated, seconds), { isCalledSlow: false, remarks: [remark] })
+    const fact = `c0 timed out after 5.0 s, and its request took ${seconds}.0 s to reach n0.`
+    assert.deepStrictEqual(reported(simulated, seconds), { fact, isCalledSlow: false, remarks: [remark] })
   })
 
   it("is blamed on the node despite a late request if the node alone took longer than the timeout", () => {
