@@ -45,9 +45,10 @@ export const readable = (line: string): string => {
     return line.replace(finalErrorPrefix, "")
   }
   const { background, cause = "", part } = entry.groups!
-  const errors = unescaped(cause).split(afterLastFrame).map(inOneLine).filter(Boolean)
+  const errors = [...new Set(unescaped(cause).split(afterLastFrame).map(inOneLine).filter(Boolean))]
   const owner = ownerIn(line.slice(entry[0].length)) ?? background ?? `a ${part ?? "timer"}`
-  return `${[...new Set(errors)].slice(0, maxErrors).join("; ")} (in ${unescaped(owner).replaceAll('"', "")})`
+  const shown = errors.length > maxErrors ? [errors[0], "…", errors.at(-1)] : errors
+  return `${shown.join("; ")} (in ${unescaped(owner).replaceAll('"', "")})`
 }
 
 /** A cause has several errors if an error wraps another error, or if a clean-up has failed too. */
@@ -55,7 +56,10 @@ const afterLastFrame = /\n(?! {4,}at )(?<=^ {4,}at .*\n)/m
 
 /** An error and its place, without the braces around a wrapped error. */
 const inOneLine = (error: string): string => {
-  const [heading = "", ...frames] = error.replace(/^[\s}]*/, "").split(/\n(?= {4,}at )/)
+  const [heading = "", ...frames] = error
+    .replaceAll(/^ *}$/gm, "")
+    .trim()
+    .split(/\n(?= {4,}at )/)
   const text = truncate(heading.replaceAll(/\s+/g, " "), maxLength)
   const place = ownPlace(frames)
   return place === undefined ? text : `${place}: ${text}`

@@ -6,7 +6,9 @@ export const ownPlace = (trace: ReadonlyArray<string>): string | undefined =>
 
 /** The file and line of the first frame that names them. */
 export const anyPlace = (trace: ReadonlyArray<string>): string | undefined => {
-  const places = trace.map((frame) => /(?:^|[\s"(/\\@])([\w.-]+\.[a-z]{1,5})(?:", line |:)(\d+)/.exec(frame))
+  const places = trace.map((frame) =>
+    /(?:^|[\s"(/\\@])([\w.-]+\.[a-z]{1,5})(?:", line |:|\?vitest=\d+:)(\d+)/.exec(frame)
+  )
   const [, file, line] = places.find(Boolean) ?? []
   return file && `${file}:${line}`
 }

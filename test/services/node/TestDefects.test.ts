@@ -27,7 +27,7 @@ describe("the stack behind an error 13", () => {
       assert.deepStrictEqual([passed, printed.length], [false, 1])
       assert.match(
         printed[0],
-        /^n1 had a defect, and answered with error 13.\nTypeError: last\n.*TestDefects.test.ts:\d/
+        /^n1 had a defect, and answered with error 13.\nTypeError: last\n.*TestDefects.test.ts\S*:9:/
       )
     })
   )
@@ -46,7 +46,7 @@ describe("a finalizer that dies", () => {
   it.effect("causes a warning, and fails not even a strict test", () =>
     Effect.map(outcomeOf(TestNode.start(layer, { strict: true }), Effect.succeed), ({ passed, printed }) => {
       assert.deepStrictEqual([passed, printed.length], [true, 1])
-      assert.match(printed[0], /^n1 had a defect as it stopped.\nTypeError: too late\n.*TestDefects.test.ts:\d/)
+      assert.match(printed[0], /^n1 had a defect as it stopped.\nTypeError: too late\n.*TestDefects.test.ts\S*:9:/)
     })
   )
 

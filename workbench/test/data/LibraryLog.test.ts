@@ -39,6 +39,12 @@ describe("LibraryLog", () => {
 
   it.effect.each([
     { error: "that another error wraps", work: Effect.orDie(Effect.try(bug)) },
+    {
+      error: "at the end of a long chain of errors",
+      work: Effect.catch(Effect.try(bug), (error) =>
+        Effect.die(["a", "b", "c"].reduce((cause, text) => new Error(text, { cause }), error))
+      )
+    },
     { error: "in the clean-up after an error", work: Effect.ensuring(Effect.fail(new Error("a")), Effect.sync(bug)) }
   ])("names an exception $error", ({ work }) =>
     Effect.map(logOf(timer("round", work)), (log) =>

@@ -1,5 +1,9 @@
 import { assert, it } from "@effect/vitest"
-import { withOwnFrames } from "../../data/StackFrames.ts"
+import { ownPlace, withOwnFrames } from "../../data/StackFrames.ts"
+
+it("finds the line of a test's file that Node itself has loaded for Vitest", () => {
+  assert.strictEqual(ownPlace(["    at file:///shop/node.test.ts?vitest=1798786459893:9:11"]), "node.test.ts:9")
+})
 
 it("keeps the message and the own frames of a trace, without their folders", () => {
   const message = ["Error: a/b is no string", '  at ["SHOP_NAME"]']
