@@ -69,9 +69,22 @@ export const figures = (report: Pick<TestReport, "limits" | "results" | "workloa
 export const keyFigures = (measured: Figures.Figures, limits: TestReport["limits"]): ReadonlyArray<Figure> =>
   allFigures(measured, limits).filter((figure): figure is Figure => figure.value !== undefined)
 
+/**
+ * The limits that a run has missed. A figure is mostly unmeasured because of another problem, such as lost values, so
+ * its limit belongs after the run's problems.
+ */
+export const missedLimits = (
+  limits: TestReport["limits"]
+): Record<"exceeded" | "unmeasured", ReadonlyArray<Figures.LimitResult>> => ({
+  exceeded: limits.filter(({ measured, ok }) => !ok && measured !== undefined),
+  unmeasured: limits.filter(({ measured, ok }) => !ok && measured === undefined)
+})
+
 /** The sentence about a limit that a run has missed. */
-export const missedLimit = ({ id, limit, measured }: Figures.LimitResult): string =>
-  `limit: ${limitNames[id]} is ${number(measured)}, expected below ${limit}.`
+export const missedLimit = ({ id, limit, measured }: Figures.LimitResult): string => {
+  const found = measured === undefined ? "could not be measured" : `is ${number(measured)}`
+  return `limit: ${limitNames[id]} ${found}, expected below ${limit}.`
+}
 
 /** A number to four decimal places, without trailing zeros. */
 const number = (value: number | undefined): string => (value === undefined ? "-" : String(Number(value.toFixed(4))))

@@ -264,10 +264,10 @@ const inWords = (outcome: RunOutcome): string => {
   if (!isJudged(outcome)) {
     return [outcome.message, ...outcome.logLines].join("\n")
   }
+  const { exceeded, unmeasured } = ReportTable.missedLimits(outcome.limits)
   return [
-    ...outcome.limits.flatMap(({ id, limit, measured, ok }) =>
-      ok ? [] : [`${id} is ${measured}, expected below ${limit}`]
-    ),
-    ...problemsOf(outcome).map(EvidenceText.headline)
+    ...exceeded.map(({ id, limit, measured }) => `${id} is ${measured}, expected below ${limit}`),
+    ...problemsOf(outcome).map(EvidenceText.headline),
+    ...unmeasured.map(({ id, limit }) => `${id} could not be measured, expected below ${limit}`)
   ].join("\n")
 }

@@ -70,6 +70,27 @@ describe("an invalid run", () => {
   )
 })
 
+describe("a limit whose figure a run lacks", () => {
+  const limits = [
+    { id: "serverMessagesPerOperation", limit: 30, measured: 40, ok: false },
+    { id: "medianLatencyMillis", limit: 400, ok: false }
+  ] as const
+  const exceeded = "  limit: server messages per operation is 40, expected below 30."
+  const lacking = "  limit: median latency (ms) could not be measured, expected below 400."
+  const linesOf = (second: number) => {
+    const { report } = judged("unique-ids", false, ...ok(0, "generate", 1), ...ok(1, "generate", second))
+    return details({ ...report, valid: false, limits }).split("\n")
+  }
+
+  it("follows the problems, while an exceeded limit precedes them", () => {
+    const lines = linesOf(1)
+    assert.deepStrictEqual([lines[1], lines.at(-1)], [exceeded, lacking])
+    assert.match(lines[2]!, /^ {2}duplicated/)
+  })
+
+  it("is shown if the run has no problem", () => assert.deepStrictEqual(linesOf(2).slice(1), [exceeded, lacking]))
+})
+
 describe("a kind of request that is never answered again", () => {
   const answered = [...ok(0, "generate", 1), ...ok(1, "generate", 2)]
   const open = [0, 2].flatMap((process) => failed(process, "generate", null))

@@ -78,6 +78,17 @@ describe("a tally", () => {
     })
   )
 
+  it.effect("describes a run's problems before a limit whose figure the run lacks", () =>
+    Effect.gen(function* () {
+      const limits = { serverMessagesPerOperation: 30, medianLatencyMillis: 400, maximumLatencyMillis: 600 }
+      const idle = { ...plan, limits, options: { ...plan.options, operations: [] } }
+      const { failing } = yield* countSeeds(idle, { first: 1, last: 1 })
+      const lines = failing[0]!.text!.split("\n")
+      assert.notInclude(lines[0], "expected below")
+      assert.strictEqual(lines.at(-1), "maximumLatencyMillis could not be measured, expected below 600")
+    })
+  )
+
   it.effect("is the same however the seeds were distributed", () =>
     Effect.gen(function* () {
       const whole = yield* countSeeds(plan, { first: 1, last: 12 })
