@@ -2,7 +2,7 @@
 import { Effect, FileSystem, Path, Predicate, Schema } from "effect"
 import { fileURLToPath } from "node:url"
 import type { Challenge } from "../../../src/challenges/Challenge.ts"
-import { official } from "../../../src/challenges/Official.ts"
+import { type Official, official } from "../../../src/challenges/Official.ts"
 import type { AnyRpc } from "../../../src/protocol/Rpc.ts"
 import { KeyValue } from "../../../src/protocol/Services.ts"
 import * as WorkloadCalls from "../../../src/protocol/WorkloadCalls.ts"
@@ -10,6 +10,7 @@ import type { AnyWorkload } from "../../workloads/Workload.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 import * as Example from "../output/ExampleMessages.ts"
 import { type Initial, type Language, languages } from "./Language.ts"
+import { simulateOptions, singleRequest } from "./testSource.ts"
 
 /** The folder of the templates, which the build copies next to the program. */
 export const templates = fileURLToPath(
@@ -79,26 +80,17 @@ const fieldOf = ({ reply }: AnyRpc): readonly [string, Initial] | undefined => {
 }
 
 /** Adapts the TypeScript template, a node and a test for challenge 2, to another challenge. */
-const withChallenge = (template: string, { flags, workload }: Challenge): string =>
+const withChallenge = (template: string, challenge: Official): string =>
   template
-    .replaceAll(lastCall(official["2"].workload), () => lastCall(workload))
-    .replaceAll(settings(official["2"]), () => settings({ flags, workload }))
-    .replaceAll(groupOf(official["2"].workload), () => groupOf(workload))
+    .replaceAll(firstTest(official["2"].workload), () => firstTest(challenge.workload))
+    .replaceAll(simulateOptions(official["2"]), () => simulateOptions(challenge))
+    .replaceAll(groupOf(official["2"].workload), () => groupOf(challenge.workload))
 
-/** The first lines of a simulated test's options. */
-const settings = ({ flags, workload }: Pick<Challenge, "flags" | "workload">): string =>
-  [
-    `  workload: "${workload}",`,
-    `  nodeCount: ${flags.nodeCount},`,
-    ...(flags.nemesis === undefined ? [] : [`  nemesis: ["${flags.nemesis}"],`]),
-    ...(flags.consistencyModels === undefined ? [] : [`  consistencyModels: ["${flags.consistencyModels}"],`])
-  ].join("\n")
-
-/** The arguments of a client for the last call of a workload, which is the simplest. */
-const lastCall = (workload: Challenge["workload"]): string => {
+/** The test of a workload's last call, which is the simplest. */
+const firstTest = (workload: Challenge["workload"]): string => {
   const { rpcs }: AnyWorkload = workloads[workload]
   const { documentation, type } = rpcs.calls.at(-1)!
-  return `${groupOf(workload)}.${type}, ${JSON.stringify(documentation?.request ?? {})}`
+  return singleRequest(`${groupOf(workload)}.${type}`, documentation?.request ?? {})
 }
 
 /** The exported name of a workload's group of calls. */
