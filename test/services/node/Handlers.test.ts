@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Effect, Exit, Fiber, Layer } from "effect"
+import { Cause, Effect, Exit, Fiber, Layer, Queue } from "effect"
 import { TestClock } from "effect/testing"
 import { Counter, Echo, Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import type { Body } from "../../../src/protocol/Message.ts"
@@ -45,6 +45,19 @@ describe("Handlers", () => {
       const ask = Effect.map(node.ask({ type: "echo", echo: "x".repeat(1_000) }), ({ code, type }) => code ?? type)
       const three = withTime(Effect.replicateEffect(ask, 3, { concurrency: "unbounded" }))
       assert.sameMembers([...(yield* three), ...(yield* three)], ["echo_ok", "echo_ok", 11, "echo_ok", "echo_ok", 11])
+    })
+  )
+
+  it.effect.each([
+    {
+      what: "an interrupted fiber",
+      wait: Effect.forkChild(Effect.never).pipe(Effect.tap(Fiber.interrupt), Effect.flatMap(Fiber.join))
+    },
+    { what: "a closed queue", wait: Queue.unbounded().pipe(Effect.tap(Queue.shutdown), Effect.flatMap(Queue.take)) }
+  ])("names $what as a reason for an interrupted handler", ({ wait, what }) =>
+    Effect.gen(function* () {
+      const node = yield* TestNode.start(Node.serve(Echo.echo, (request) => Effect.as(wait, request)))
+      isError(yield* node.ask({ type: "echo", echo: "hi" }), 13, what)
     })
   )
 
