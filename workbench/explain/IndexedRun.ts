@@ -108,6 +108,9 @@ export const index = (setting: Setting): Run => {
   }
 }
 
+/** The anomalies, the warnings and the remarks of a run share its index. */
+export const indexOnce = Function.memoize(index)
+
 /** The time at which an operation ended. Infinite if it has no completion, because it may still be running. */
 export const endOf = ({ completion }: Call): number => completion?.time ?? Infinity
 
