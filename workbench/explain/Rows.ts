@@ -31,6 +31,8 @@ export interface Subject {
   readonly cited: ReadonlyArray<Traced>
   readonly suspects: ReadonlyArray<Traced>
   readonly repeated: ReadonlyArray<Traced>
+  /** The addition that is shown in place of a suspect. */
+  readonly example: Traced | undefined
 }
 
 /** How much an event matters to the proof. If there is no room for all rows, those with the lowest ranks are kept. */

@@ -142,6 +142,18 @@ export const lowerings = (run: Run): ReadonlyArray<readonly [lower: Traced, high
       Number.isInteger(value) && toNumber(value) < toNumber(last?.value) ? [[asked, last!.asked] as const] : []
     )
 
+/** The access of a request to a store, or of the store's reply. */
+export const accessOf = (run: Run, traced: Traced): Access | undefined => byMessage(run).get(traced)
+
+/** The earlier writes to the key of an access that the store executed after position `since`, the latest first. */
+export const writesBefore = ({ last }: Access, since: number): ReadonlyArray<Access> => {
+  const writes: Array<Access> = []
+  for (let write = last; write !== undefined && write.answer.position > since; write = write.last) {
+    writes.push(write)
+  }
+  return writes
+}
+
 /** The stale values that a node read during a wrong operation, and did not ask for again before it answered. */
 export const staleReadsIn = (run: Run, { blamed }: Proof): ReadonlyArray<Access> => {
   const ends = blamed.map((call) => {
@@ -172,7 +184,7 @@ const isDuring = ({ nodeOf }: Run, calls: ReadonlyArray<Call>, { message, sent }
 
 /** The change that a request made to a key of a store, if it made any. */
 export const changesBy = (run: Run, request: Traced): ReadonlyArray<Change> => {
-  const access = byMessage(run).get(request)
+  const access = accessOf(run, request)
   const { dest } = request.message
   return access?.asked !== request || access.isRead || same(access.last?.value, access.value)
     ? []
@@ -181,13 +193,13 @@ export const changesBy = (run: Run, request: Traced): ReadonlyArray<Change> => {
 
 /** If this reply of a store contains a stale value, the newer value that the store held at that time. */
 export const newerThan = (run: Run, reply: Traced): string | undefined => {
-  const access = byMessage(run).get(reply)
+  const access = accessOf(run, reply)
   return access?.answer === reply && isStale(access) ? shortText(access.last!.value) : undefined
 }
 
 /** Whether a request wrote the value that a key of `seq-kv` had already, which makes no later read fresher. */
 export const isIdleWrite = (run: Run, request: Traced): boolean => {
-  const access = byMessage(run).get(request)
+  const access = accessOf(run, request)
   return (
     access?.asked === request &&
     !access.isRead &&
