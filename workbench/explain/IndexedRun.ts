@@ -168,7 +168,12 @@ const requestFinder = (setting: Setting, { messages }: Trace.Trace, isSetup: Run
   const clientOf = (own: ReadonlyArray<Call>, node: string): ReadonlyArray<Traced> | undefined => {
     const isDuring = ({ sent }: Traced) =>
       (own[firstWhere(own, (call) => endOf(call) >= sent)]?.invocation.time ?? Infinity) <= sent
-    return byClient.find((all) => all[0]!.message.dest === node && all.every(isDuring) && !all.some(isSetup))
+    // Each timeout can add a process and a client. The clients are in the order of their first requests.
+    const candidates = byClient.slice(
+      firstWhere(byClient, ([first]) => first!.sent >= own[0]!.invocation.time),
+      firstWhere(byClient, ([first]) => first!.sent > endOf(own.at(-1)!))
+    )
+    return candidates.find((all) => all[0]!.message.dest === node && all.every(isDuring) && !all.some(isSetup))
   }
 
   /**
