@@ -14,6 +14,7 @@ const efficientBroadcast: ReadonlyArray<PublishedResult> = [
   result("tree10, 50 ms", "tirasundaraa", 7.75, 333, 533),
   result("direct", "fersilva16", 11.79, 84, 105),
   result("tree5", "geekNero", 13.25, 175, 208),
+  result("primary", "dstdfx", 14.73, 78, 102),
   result("hub", "maszlasz", 22, 170, 220),
   result("all to all, 500 ms", "Madhav Shekhar", 23, 300, 500),
   result("hub", "teivah", 23.38, 181, 207),

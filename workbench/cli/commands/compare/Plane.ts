@@ -147,7 +147,8 @@ const points = (
 
 /**
  * Moves a label up or down, or to the other side of its point, by the smallest distance at which it covers no symbol
- * and no earlier label. It stays right of the axis and inside the picture, and a line ties it to its point.
+ * and no earlier label, and if possible begins nearer to its own point than to any other. It stays right of the axis
+ * and inside the picture, and a line ties it to its point.
  */
 const apart = (symbols: ReadonlyArray<Rectangle>) => {
   const taken = [...symbols]
@@ -164,7 +165,13 @@ const apart = (symbols: ReadonlyArray<Rectangle>) => {
       })
     )
     const inside = moves.filter(({ area }) => area.x >= plot.x && area.x + width <= size.width)
-    const { area, toRight } = inside.find(({ area }) => !taken.some((other) => overlap(other, area))) ?? moves[0]!
+    const free = inside.filter(({ area }) => !taken.some((other) => overlap(other, area)))
+    const isAtOwnPoint = ({ area, toRight }: (typeof moves)[number]): boolean => {
+      const start = { x: toRight ? area.x : area.x + width, y: area.y + area.height / 2, width: 0, height: 0 }
+      // Points within a pixel of each other look like one point.
+      return symbols.every((symbol) => distance(start, rect) <= distance(start, symbol) + 1)
+    }
+    const { area, toRight } = free.find(isAtOwnPoint) ?? free[0] ?? moves[0]!
     // The margin keeps two labels in a row from reading as one name.
     taken.push({ ...area, x: area.x - labelDistance, width: width + 2 * labelDistance })
     return {
@@ -193,6 +200,10 @@ const shifts = [0, ...Array.from({ length: 20 }, (_, index) => 4 * (index + 1)).
 
 const overlap = (a: Rectangle, b: Rectangle): boolean =>
   a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height
+
+/** The distance between the centres. */
+const distance = (a: Rectangle, b: Rectangle): number =>
+  Math.hypot(a.x + a.width / 2 - b.x - b.width / 2, a.y + a.height / 2 - b.y - b.height / 2)
 
 /**
  * Pixels. The picture is about as wide as the text of a page, so its labels stay readable there.

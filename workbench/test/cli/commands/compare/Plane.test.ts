@@ -91,6 +91,18 @@ describe("Plane", () => {
     }
   })
 
+  it.each([
+    { left: [27.67, 450], right: [28.8, 439] },
+    { left: [27.67, 439], right: [28.8, 450] }
+  ])("labels two points that touch on their outer sides: $left and $right", ({ left, right }) => {
+    const far = [measurement("cheap", 0.3, 1400), measurement("fast", 55, 83)]
+    const pair = [measurement("left", ...left), measurement("right", ...right)]
+    for (const points of [pair, pair.toReversed()]) {
+      const svg = Plane.svg("any", [...far, ...points], [], {})
+      assert.deepStrictEqual([anchorOf(svg, "left").side, anchorOf(svg, "right").side], ["end", "start"])
+    }
+  })
+
   it("draws points with zero messages or zero latency, and omits unmeasured points", () => {
     const svg = Plane.svg(
       "any",
