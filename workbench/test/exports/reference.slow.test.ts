@@ -4,7 +4,7 @@ import { assert, describe, layer } from "@effect/vitest"
 import { Context, Effect, FileSystem, Layer, Record } from "effect"
 import { globSync, readFileSync } from "node:fs"
 import { join } from "node:path"
-import { run } from "../support/Sources.ts"
+import { ending, run } from "../support/Sources.ts"
 import * as Packed from "../support/exports/Packed.ts"
 
 /** The HTML of each page, by its path. */
@@ -54,6 +54,19 @@ describe("the API reference", () => {
         assert.include(text, "nodeIds: Array.NonEmptyReadonlyArray&lt;NodeId&gt;")
         assert.include(text, "dest: NodeId")
       })
+    )
+
+    it.effect("needs no remote, although any other warning fails it", () =>
+      Effect.gen(function* () {
+        const tools = yield* Packed.inspectors
+        const args = ["--options", `${tools}/typedoc.json`, "--entryPoints", "src/protocol.ts", "--emit", "none"]
+        const typedoc = (...more: ReadonlyArray<string>) =>
+          ending({}, ".", `${tools}/node_modules/.bin/typedoc`, ...args, "--gitRemote", "absent", ...more)
+        assert.deepStrictEqual(yield* typedoc(), { code: 0, output: "" })
+        const { code, output } = yield* typedoc("--validation.notDocumented")
+        assert.notStrictEqual(code, 0)
+        assert.match(output, /Found 0 errors and \d+ warnings/)
+      }).pipe(Effect.provide(NodeServices.layer))
     )
 
     it.effect("shows no raw comment outside an example", () =>
