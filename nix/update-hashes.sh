@@ -8,7 +8,9 @@ hashes=nix/node-modules-hashes.json
 targets=(x86_64-linux aarch64-linux aarch64-darwin)
 
 # As much of the flake as node_modules depends on, with no hashes known, whether git knows the files or not.
+# Nix can refuse a flake whose path has a symbolic link, as temporary folders have on macOS.
 flake=$(mktemp -d)
+flake=$(cd "$flake" && pwd -P)
 trap 'rm -rf "$flake"' EXIT
 cp -r flake.nix flake.lock nix package.json package-lock.json "$flake"
 
