@@ -1,6 +1,7 @@
 # Runs the tests that depend on details of Effect and Vitest, which may change in any release: the order of fibers, the
-# clock of a test node, the codec of folds, and applications of Effect's cluster. The tests of Effect's own faults fail
-# once Effect has fixed them. A second job runs the tests that depend on Node's version with the newest Node.
+# clock of a test node, the codec of folds, the format of logs, and applications of Effect's cluster. The tests of
+# Effect's own faults fail once Effect has fixed them. A second job runs the tests that depend on Node's version with
+# the newest Node.
 name: newest effect and node
 
 on:
@@ -30,7 +31,7 @@ jobs:
       - run: >-
           npx vitest run --project unit --project exports --project slow --project workbench examples test/protocol
           test/challenges/stepSize test/services/transport/makeClockPatient test/services/node/slips
-          workbench/test/exports/vitest/runners
+          workbench/test/data/LibraryLog workbench/test/exports/vitest/runners
           workbench/test/exports/vitest/fibers workbench/test/exports/vitest/setup workbench/test/world/time/FiberRuntime
       - run: tools/testFibersOnOldest.sh
         if: ${{ !cancelled() }}
