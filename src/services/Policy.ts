@@ -31,9 +31,9 @@ export const retryWhileUnavailable: Retry = Time.monotonic(from(() => ReadRetry)
 export const retryAfterConflict: Retry = Time.monotonic(from(() => UpdateRetry))
 
 /**
- * How long a call waits for its reply. This allows two round trips with a second per hop, the slowest network that
- * nodes must support. It is shorter than the 5 s after which Maelstrom's clients give up, so a client still receives an
- * error.
+ * How long a call waits for its reply, 4 s by default. This allows two round trips with a second per hop, the slowest
+ * network that nodes must support. It is shorter than the 5 s after which Maelstrom's clients give up, so a client
+ * still receives an error.
  */
 export const RpcTimeout = Context.Reference<Duration.Duration>("glomers/services/Policy/RpcTimeout", {
   defaultValue: () => Duration.seconds(4)
@@ -41,17 +41,20 @@ export const RpcTimeout = Context.Reference<Duration.Duration>("glomers/services
 
 /**
  * How long a client's request waits for anything but a single call: for its node to start, for its batch, or for its
- * data to become durable. This too is shorter than the time for which Maelstrom's clients wait.
+ * data to become durable. The default of 4 s is also shorter than the time for which Maelstrom's clients wait.
  */
 export const WaitTimeout = Context.Reference<Duration.Duration>("glomers/services/Policy/DurableTimeout", {
   defaultValue: () => Duration.seconds(4)
 })
 
 /**
- * The delays before a request is resent. The first is longer than a round trip with 100 ms per hop, the slowest network
- * of the challenges, so resending costs messages only if some were lost. It is still short: even if 30 % of the
- * messages are lost, a node completes three calls in a row within the 10 s that Maelstrom waits before its final reads.
- * After fourteen delays, the receiver is probably down, so the delay doubles twice.
+ * The delays before a request is resent. By default, fourteen of 300 ms are followed by one of 600 ms and then by
+ * delays of 1.2 s, all with jitter.
+ *
+ * The first is longer than a round trip with 100 ms per hop, the slowest network of the challenges, so resending costs
+ * messages only if some were lost. It is still short: even if 30 % of the messages are lost, a node completes three
+ * calls in a row within the 10 s that Maelstrom waits before its final reads. The delay then grows, because the
+ * receiver is probably down.
  */
 export const Resend = Context.Reference<Schedule.Schedule<unknown>>("glomers/services/Policy/Resend", {
   // Every read of a store starts this schedule, and a composition of several schedules takes much longer to start.
@@ -64,14 +67,20 @@ export const Resend = Context.Reference<Schedule.Schedule<unknown>>("glomers/ser
     ).pipe(Schedule.jittered)
 })
 
-/** The delays before a failed call is retried. If your own schedule ends, so does {@link retryUntilSuccess}. */
+/**
+ * The delays before a failed call is retried. By default they double from 20 ms up to 500 ms, with jitter, and never
+ * end. If your own schedule ends, so does {@link retryUntilSuccess}.
+ */
 export const RetryForever = Context.Reference<Retry>("glomers/services/Policy/RetryForever", {
   defaultValue: () => Schedule.jittered(backOff("20 millis", "500 millis"))
 })
 
 /**
- * The delays before a failed read is retried, and the errors after which it is. Pass your own schedule through
- * {@link whileUnavailable}. Otherwise it retries every error, so even `readOption` and `update` wait for a missing key.
+ * The delays before a failed read is retried, and the errors after which it is. By default the delays double from
+ * 10 ms, with jitter, for 3 s, and only `TemporarilyUnavailable` is retried.
+ *
+ * Pass your own schedule through {@link whileUnavailable}. Otherwise it retries every error, so even `readOption` and
+ * `update` wait for a missing key.
  */
 export const ReadRetry = Context.Reference<Retry>("glomers/services/Policy/ReadRetry", {
   defaultValue: () =>
@@ -83,9 +92,11 @@ export const ReadRetry = Context.Reference<Retry>("glomers/services/Policy/ReadR
 })
 
 /**
- * The delays before an update starts over, and the errors after which it does. With the jitter, writers that collided
- * once do not collide again. Limit your own schedule with `Schedule.while`. Otherwise it also retries every error of
- * the update's read and of its function, even `Abort`.
+ * The delays before an update starts over, and the errors after which it does. By default the delays double from 1 ms
+ * up to 100 ms, with jitter, until {@link WaitTimeout} has passed. They follow a conflict or `TemporarilyUnavailable`.
+ *
+ * With the jitter, writers that collided once do not collide again. Limit your own schedule with `Schedule.while`.
+ * Otherwise it also retries every error of the update's read and of its function, even `Abort`.
  */
 export const UpdateRetry = Context.Reference<Retry>("glomers/services/Policy/UpdateRetry", {
   defaultValue: () =>

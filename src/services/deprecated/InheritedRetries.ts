@@ -9,7 +9,7 @@ import * as Policy from "../Policy.ts"
 import * as Time from "../Time.ts"
 
 /**
- * Whether the calls that name no schedule are resent, see {@link idempotent}.
+ * Whether the calls that name no schedule are resent, see {@link idempotent}. False by default.
  *
  * @deprecated Give the call or its collection `{ schedule: Policy.resendUntilTimeout }`.
  */

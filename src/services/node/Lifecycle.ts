@@ -36,7 +36,7 @@ export interface Lifecycle {
   endStart(handle: Handle): Effect.Effect<void>
 }
 
-/** How long a stopping node waits for requests in progress. */
+/** How long a stopping node waits for requests in progress, 50 ms by default. */
 export const ShutdownGrace = Context.Reference<Duration.Duration>("glomers/services/Policy/ShutdownGrace", {
   defaultValue: () => Duration.millis(50)
 })

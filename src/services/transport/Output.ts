@@ -41,7 +41,7 @@ export interface Output {
   readonly awaitClosed: Effect.Effect<void>
 }
 
-/** How long an exiting node waits for stdout to accept output, before it drops the remaining replies. */
+/** How long an exiting node waits for stdout to accept output, 2 s by default. It then drops the remaining replies. */
 export const OutputGrace = Context.Reference<Duration.Duration>("glomers/services/Policy/OutputGrace", {
   defaultValue: () => Duration.seconds(2)
 })
