@@ -14,7 +14,10 @@ export const table = (outcomes: ReadonlyArray<TestReport | RunFailed>): string =
 export const legend = Text.columns([
   ["strategy", "the name of the solution that was tested"],
   ["msgs/op", "messages between servers for each operation of a client; after < comes the challenge's limit"],
-  ["median, max ms", "the time until every node returns a broadcast value, including any wait for a partition to heal"],
+  [
+    "median, max ms",
+    "the time from a broadcast's acknowledgement to the last read that lacks its value; partitions prolong it"
+  ],
   ["available", "the share of the operations that succeeded, so 1 means all"],
   ["wall s", "the real seconds that the run took"],
   ["seed", "repeats a simulated run; by default 0, or the first seed that begins with a partition"]

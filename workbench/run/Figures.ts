@@ -20,7 +20,7 @@ export interface Figures {
   /** Messages between servers, and their characters, for each client operation. */
   readonly serverMessagesPerOperation: number | undefined
   readonly serverCharactersPerOperation: number | undefined
-  /** Milliseconds from the acknowledgement of a value until all nodes show it. */
+  /** Milliseconds from the acknowledgement of a value to the last read that lacks it. */
   readonly stableLatencyMillis: Quantiles | undefined
   /** Milliseconds of successful operations, by function. */
   readonly operationLatencyMillis: { readonly [f: string]: Quantiles }
@@ -61,8 +61,8 @@ const fractionWithout = (functions: ReadonlyArray<string>, stats: ResultsOf<any>
 
 /**
  * - `serverMessagesPerOperation`: messages between servers for each client operation.
- * - `medianLatencyMillis`, `maximumLatencyMillis`: the time from the acknowledgement of a value until all nodes show
- *   it.
+ * - `medianLatencyMillis`, `maximumLatencyMillis`: the time from the acknowledgement of a value to the last read
+ *   that lacks it.
  */
 export const Limits = Schema.Struct({
   serverMessagesPerOperation: Schema.Number,

@@ -172,7 +172,7 @@ export interface Workload<
   /** The schema of the checker's results, which encodes them under Maelstrom's keys. */
   readonly results: JepsenKeys.Results<Results>
 
-  /** Milliseconds from the acknowledgement of a value until all nodes show it, if the results include them. */
+  /** Milliseconds from the acknowledgement of a value to the last read that lacks it, if the results have them. */
   readonly stableLatency?: (results: Partial<Results>) => Quantiles | undefined
 
   /** The values that an invocation sends to the cluster. Absent if values cannot be told apart. */

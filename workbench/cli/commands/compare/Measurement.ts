@@ -22,7 +22,7 @@ export interface Measurement {
 }
 
 /**
- * `stable`: from a value's acknowledgement until all nodes show it. `operation`: of successful operations, of the
+ * `stable`: from a value's acknowledgement to the last read without it. `operation`: of successful operations, of the
  * slowest kind if there are several.
  */
 export interface LatencyMillis {

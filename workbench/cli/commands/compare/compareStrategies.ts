@@ -105,7 +105,7 @@ const mark = "●"
 
 const legend = (measurements: ReadonlyArray<Measurement.Measurement>): string => {
   const latency = measurements.some(({ latencyMillis }) => latencyMillis?.kind === "stable")
-    ? "Latency runs from a value's acknowledgement until every node shows it."
+    ? "Latency runs from a value's acknowledgement to the last read that lacks it."
     : "Latency is that of the slowest type of successful operation."
   return [
     `${mark} on the Pareto frontier: no other strategy is better in messages or median latency without being worse in the other.`,

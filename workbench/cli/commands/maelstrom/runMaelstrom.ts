@@ -71,7 +71,7 @@ const table = (
     ),
     "",
     "msgs/op is the number of messages between servers per operation.",
-    "median ms and max ms are stable latencies: the time until all nodes return a value."
+    "median ms and max ms are stable latencies: the time from a value's acknowledgement to the last read that lacks it."
   ].join("\n")
 
 /** The progress of a run. Maelstrom's checker for Kafka draws thousands of plots, which takes minutes. */
