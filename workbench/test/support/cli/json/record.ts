@@ -25,7 +25,8 @@ const releases = [
   "ab14b9c6",
   "f6ba0000",
   "3217e999",
-  "9ae45a20"
+  "9ae45a20",
+  "ffd4c6a5"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
