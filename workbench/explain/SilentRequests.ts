@@ -23,28 +23,26 @@ export const remarks = (setting: Setting): ReadonlyArray<string> => {
 }
 
 /**
- * The silences of the requests for which the clients of a silence waited. These can differ from their operation, as a
- * poll also commits its offsets. If no type of request stayed unanswered, the silence remains that of the operation.
+ * Splits a silence by the requests that hung, if its operations went on after their own request, as a poll goes on to
+ * commit its offsets. If no type of request stayed unanswered, the silence remains that of the operation.
  */
 const byRequest = (run: Run, silence: Silence): ReadonlyArray<Silence> => {
   const { f, hasSucceeded, node } = silence
-  const lastRequests = (calls: ReadonlyArray<Call>) =>
-    calls.flatMap((call) =>
-      run
-        .requestsOf(call)
-        .slice(-1)
-        .map((request) => ({ call, request }))
-    )
-  if (lastRequests(silence.timedOut).every(({ request }) => bodyOf(request).type === f)) {
+  const wentOn = (call: Call): boolean => {
+    const types = run.requestsOf(call).map((request) => bodyOf(request).type)
+    return types.includes(f) && types.at(-1) !== f
+  }
+  if (!silence.timedOut.some(wentOn)) {
     return [silence]
   }
   // An operation can succeed without the request that hangs, so that request may have been silent for longer.
-  const open = lastRequests(
-    run.calls.filter(
-      (call) => call.invocation.f === f && run.nodeOf(call) === node && isTimedOut(call.completion ?? {})
-    )
-  )
-  const timeout = minOf(open.map(({ call }) => endOf(call) - call.invocation.time))
+  const open = run.calls
+    .filter((call) => call.invocation.f === f && run.nodeOf(call) === node && isTimedOut(call.completion ?? {}))
+    .flatMap((call) => {
+      const request = run.requestsOf(call).at(-1)
+      return request === undefined ? [] : { call, request }
+    })
+  const timeout = maxOf(open.map(({ call, request }) => endOf(call) - request.sent))
   const isInTime = (request: Traced) => run.trace.replyTo(request)!.sent - request.sent < timeout
   const found = [...Map.groupBy(open, ({ request }) => String(bodyOf(request).type))].flatMap(([type, alike]) => {
     const answered = run.trace.messages.findLast((each) => isReplied(run, each, node, type) && isInTime(each))

@@ -40,36 +40,52 @@ it.effect.each([
   })
 )
 
-/** The remarks on polls that time out, ten seconds apart. Each sends these requests, of which the last one hangs. */
-const remarksOnPolls = (...polls: ReadonlyArray<ReadonlyArray<string>>) => {
+/**
+ * The remarks on polls that time out, ten seconds apart. Each sends these requests a second apart, of which the last
+ * one hangs, or is answered `lateNanos` after the timeout.
+ */
+const remarksOnPolls = (polls: ReadonlyArray<ReadonlyArray<string>>, lateNanos?: number) => {
   const [history, journal] = [[], []]
   const send = (timeNanos, src, dest, body) => {
     const message = { id: journal.length / 2, src, dest, body }
     journal.push(...["send", "recv"].map((event) => ({ event, message, size: 1, timeNanos })))
   }
   polls.forEach((types, process) => {
-    const [time, poll] = [(process + 1) * 1e10, { f: "poll", process, value: null }]
-    history.push({ ...poll, index: history.length, type: "invoke", time })
+    const [begin, poll] = [(process + 1) * 1e10, { f: "poll", process, value: null }]
+    const end = begin + (types.length - 1) * 1e9 + 5e9
+    history.push({ ...poll, index: history.length, type: "invoke", time: begin })
     types.forEach((type, at) => {
-      send(time, `c${process}`, "n0", { type, msg_id: at })
-      if (at < types.length - 1) {
-        send(time, "n0", `c${process}`, { type: `${type}_ok`, in_reply_to: at })
+      send(begin + at * 1e9, `c${process}`, "n0", { type, msg_id: at })
+      const repliedAt = at < types.length - 1 ? begin + (at + 1) * 1e9 : lateNanos && end + lateNanos
+      if (repliedAt !== undefined) {
+        send(repliedAt, "n0", `c${process}`, { type: `${type}_ok`, in_reply_to: at })
       }
     })
-    history.push({ ...poll, index: history.length, type: "info", time: time + 5e9, error: "net-timeout" })
+    history.push({ ...poll, index: history.length, type: "info", time: end, error: "net-timeout" })
   })
   return SilentRequests.remarks({ history, journal, nodeCount: 1, concurrency: 1, workload: {} })
 }
 
+const [poll, commit] = [["poll"], ["poll", "commit_offsets"]]
+
+it("a reply is late by the time of its own request, however long the earlier requests took", () =>
+  assert.deepStrictEqual(remarksOnPolls([commit, commit, commit], 1e8), [
+    "No commit_offsets was answered in time from 10 s to the end at n0: 3 timed out."
+  ]))
+
+it("an operation keeps its name if it has no request of that name, since other operations may share its request", () =>
+  assert.deepStrictEqual(remarksOnPolls([["command"], ["command"]]), [
+    "No poll was answered from 10 s to the end at n0: 2 timed out."
+  ]))
+
 it("requests that hang one after the other each have their own time", () => {
-  const [poll, commit] = [["poll"], ["poll", "commit_offsets"]]
   const commits = "No commit_offsets was answered from 10 s to the end at n0: 2 timed out."
-  assert.deepStrictEqual(remarksOnPolls(commit, commit, poll, poll, poll), [
+  assert.deepStrictEqual(remarksOnPolls([commit, commit, poll, poll, poll]), [
     commits,
-    "No poll was answered from 20 s to the end at n0: 3 timed out."
+    "No poll was answered from 21 s to the end at n0: 3 timed out."
   ])
   // These polls were only lost, since a later poll was answered.
-  assert.deepStrictEqual(remarksOnPolls(commit, poll, poll, commit), [commits])
+  assert.deepStrictEqual(remarksOnPolls([commit, poll, poll, commit]), [commits])
 })
 
 it("a silence without an earlier answer begins with its first unanswered request", () => {
