@@ -65,6 +65,18 @@ describe("a counter's total that is too high", () => {
     })
   )
 
+  it.effect("calls no addition an example that may be missing from the total", () =>
+    Effect.gen(function* () {
+      const settings = { nodeCount: 2, interventions: parseOrThrow("0.5 cut n0 n1") }
+      const { all } = yield* explain("sends-delta-once", "pn-counter", settings)
+      const { facts } = all.find(({ name }) => name === "final-read-unacceptable").explanation
+      assert.deepStrictEqual(
+        facts.map((fact) => claimOf(fact).kind),
+        ["unaware"]
+      )
+    })
+  )
+
   it.effect("has no example in a small run, which shows all its additions", () =>
     Effect.gen(function* () {
       const operations = [{ time: 0, client: 0, f: "add", value: 7 }]
