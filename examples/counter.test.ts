@@ -18,7 +18,7 @@ it.effect("sums the additions of two nodes", () =>
 
 it.simulate("is right although seq-kv returns old values", layer, {
   workload: "g-counter",
-  latency: "100 millis",
+  latency: "10 millis",
   nemesis: ["partition"],
   seeds: 3
 })

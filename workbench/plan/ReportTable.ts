@@ -73,7 +73,7 @@ export const keyFigures = (measured: Figures.Figures, limits: TestReport["limits
   allFigures(measured, limits).filter((figure): figure is Figure => figure.value !== undefined)
 
 /**
- * The limits that a run has missed. A figure is mostly unmeasured because of another problem, such as lost values, so
+ * The limits that a run has missed. A figure is usually unmeasured because of another problem, such as lost values, so
  * its limit belongs after the run's problems.
  */
 export const missedLimits = (

@@ -1,6 +1,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Duration, Effect, FileSystem } from "effect"
+import { readFileSync } from "node:fs"
 import { runInNewContext } from "node:vm"
 import { challenges } from "../../../../../src/challenges/registry.ts"
 import { testOptions } from "../../../../plan/test-flags/TestFlags.ts"
@@ -40,15 +41,14 @@ export const layer = Counter.toLayer(Effect.gen(function* () {
 const config = `import own from "${root}/vitest.config.ts"
 export default { resolve: own.resolve, cacheDir: "cache" }`
 
-/** Runs the tests of a new project whose `node.ts` is `node`, or else the untouched template. */
-const npmTest = Effect.fnUntraced(function* (id: string, node?: string) {
+/** Runs the tests of a new project, in which these files are replaced. */
+const npmTest = Effect.fnUntraced(function* (id: string, files: Record<string, string>) {
   const fileSystem = yield* FileSystem.FileSystem
   const folder = yield* temporaryDirectory
   yield* init(id, folder)
   yield* fileSystem.symlink(`${root}/node_modules`, `${folder}/node_modules`)
-  yield* fileSystem.writeFileString(`${folder}/vitest.config.mjs`, config)
-  if (node !== undefined) {
-    yield* fileSystem.writeFileString(`${folder}/node.ts`, node)
+  for (const [name, text] of Object.entries({ ...files, "vitest.config.mjs": config })) {
+    yield* fileSystem.writeFileString(`${folder}/${name}`, text)
   }
   return (yield* ending({ NO_COLOR: "1" }, folder, "node_modules/.bin/vitest", "run")).output
 })
@@ -80,13 +80,30 @@ layer(NodeServices.layer, { excludeTestServices: true })("the test of a new proj
     { id: "3d", does: "is untouched, and begins with the lost values", node: undefined, finds: "lost: " }
   ])("fails a node of $id that $does", ({ finds, id, node }) =>
     Effect.gen(function* () {
-      const output = yield* npmTest(id, node)
+      const output = yield* npmTest(id, node === undefined ? {} : { "node.ts": node })
       assert.include(output, ` is not valid\n  ${finds}`)
       assert.match(output, /Tests +1 failed \| 1 passed/)
     })
   )
 
   it.effect("passes a right node", () =>
-    Effect.map(npmTest("4", strategy("4", "per-node")), (output) => assert.match(output, /Tests +2 passed/))
+    Effect.map(npmTest("4", { "node.ts": strategy("4", "per-node") }), (output) =>
+      assert.match(output, /Tests +2 passed/)
+    )
+  )
+})
+
+layer(NodeServices.layer, { excludeTestServices: true })("the simulated test of docs/testing.md", (it) => {
+  const [counter, test] = ["counter.ts", "counter.test.ts"].map((name) =>
+    readFileSync(`${root}/examples/${name}`, "utf8")
+  )
+
+  it.effect.each([
+    { does: "loses updates", node: losesUpdates },
+    { does: "trusts old values", node: counter.replace("yield* add(0)", "") }
+  ])("fails a counter that $does", ({ node }) =>
+    Effect.map(npmTest("4", { "counter.ts": node, "node.test.ts": test }), (output) =>
+      assert.include(output, " is not valid\n  final-read-unacceptable: ")
+    )
   )
 })
