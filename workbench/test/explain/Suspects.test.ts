@@ -14,7 +14,7 @@ const wrongTotal = Effect.fnUntraced(function* (variant: string, settings: objec
   return evidence && { ...evidence.explanation, claims: evidence.explanation.facts.map(claimOf), shown }
 })
 
-describe("a counter's total that is too high", () => {
+describe("a counter's wrong total", () => {
   const grid = ["g-counter", "pn-counter"].flatMap((workload) =>
     ["plain", "struct", "lock"].flatMap((variant) =>
       ["lose lin-kv n1 cas_ok", "delay lin-kv n1 cas_ok 1 300"].map((fault) => ({ fault, variant, workload }))
@@ -57,9 +57,13 @@ describe("a counter's total that is too high", () => {
     })
   )
 
-  it.effect("calls the addition that it shows an example, if none is suspect", () =>
+  it.effect.each([
+    { workload: "g-counter", variant: "plus-one" },
+    { workload: "g-counter", variant: "minus-one" },
+    { workload: "pn-counter", variant: "plus-one" }
+  ])("calls the addition that it shows an example, if none is suspect: $workload, $variant", ({ variant, workload }) =>
     Effect.gen(function* () {
-      const { claims, shown, steps } = yield* wrongTotal("plus-one", {})
+      const { claims, shown, steps } = yield* wrongTotal(variant, { concurrency: 1 }, workload)
       const [step] = claims.find(({ kind }) => kind === "example").steps
       assert.strictEqual(shown.find(({ id }) => id === steps[step].message.id).body.type, "add")
     })

@@ -1,6 +1,6 @@
 // Repeats its read and its cas after a timeout, although the cas may have been stored. With the argument `struct` the
-// total has a version, with `lock` the additions of a node take turns, and with `plus-one` every total is also too high
-// without any fault. Each cas names its addition in the field `for`.
+// total has a version, with `lock` the additions of a node take turns, and with `plus-one` or `minus-one` every total is
+// wrong even without a fault. Each cas names its addition in the field `for`.
 // `glomers test 4 --loss 0.2 --time-limit 5` finds final-read-unacceptable.
 import { Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
 
@@ -31,7 +31,7 @@ node.on("add", (src, { delta, msg_id }) => {
 
 node.on("read", async () => {
   const value = await read()
-  return { value: (value.total ?? value) + Number(has("plus-one")) }
+  return { value: (value.total ?? value) + Number(has("plus-one")) - Number(has("minus-one")) }
 })
 
 node.run()
