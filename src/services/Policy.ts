@@ -51,9 +51,9 @@ export const WaitTimeout = Context.Reference<Duration.Duration>("glomers/service
  * The delays before a request is resent. By default, fourteen of 300 ms are followed by one of 600 ms and then by
  * delays of 1.2 s, all with jitter.
  *
- * The first is longer than a round trip with 100 ms per hop, the slowest network of the challenges, so resending costs
- * messages only if some were lost. It is still short: even if 30 % of the messages are lost, a node completes three
- * calls in a row within the 10 s that Maelstrom waits before its final reads. The delay then grows, because the
+ * The first delay is longer than a round trip with 100 ms per hop, the slowest network of the challenges, so resending
+ * costs messages only if some were lost. It is still short: even if 30 % of the messages are lost, a node completes
+ * three calls in a row within the 10 s that Maelstrom waits before its final reads. The delay then grows, because the
  * receiver is probably down.
  */
 export const Resend = Context.Reference<Schedule.Schedule<unknown>>("glomers/services/Policy/Resend", {
@@ -93,7 +93,8 @@ export const ReadRetry = Context.Reference<Retry>("glomers/services/Policy/ReadR
 
 /**
  * The delays before an update starts over, and the errors after which it does. By default the delays double from 1 ms
- * up to 100 ms, with jitter, until {@link WaitTimeout} has passed. They follow a conflict or `TemporarilyUnavailable`.
+ * up to 100 ms, with jitter, until {@link WaitTimeout} has passed, and only a conflict or `TemporarilyUnavailable` is
+ * retried.
  *
  * With the jitter, writers that collided once do not collide again. Limit your own schedule with `Schedule.while`.
  * Otherwise it also retries every error of the update's read and of its function, even `Abort`.

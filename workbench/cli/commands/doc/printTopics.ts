@@ -207,7 +207,7 @@ const ofChallenge = ({ flags, id, limits, title, workload }: Challenge): Topic =
         ? []
         : [
             `It is to take less than ${limits.serverMessagesPerOperation} messages between servers per operation, and to ` +
-              `show a value everywhere after less than ${limits.medianLatencyMillis} ms (median) and ` +
+              `have a stable latency below ${limits.medianLatencyMillis} ms (median) and ` +
               `${limits.maximumLatencyMillis} ms (maximum).`
           ]),
       ...servicesOf(id)
