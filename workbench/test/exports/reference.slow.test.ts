@@ -61,7 +61,17 @@ describe("the API reference", () => {
         const tools = yield* Packed.inspectors
         const args = ["--options", `${tools}/typedoc.json`, "--entryPoints", "src/protocol.ts", "--emit", "none"]
         const typedoc = (...more: ReadonlyArray<string>) =>
-          ending({}, ".", `${tools}/node_modules/.bin/typedoc`, ...args, "--gitRemote", "absent", ...more)
+          ending(
+            {},
+            ".",
+            `${tools}/node_modules/.bin/typedoc`,
+            ...args,
+            "--gitRemote",
+            "absent",
+            "--logLevel",
+            "Warn",
+            ...more
+          )
         assert.deepStrictEqual(yield* typedoc(), { code: 0, output: "" })
         const { code, output } = yield* typedoc("--validation.notDocumented")
         assert.notStrictEqual(code, 0)
