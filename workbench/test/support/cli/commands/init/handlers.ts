@@ -19,7 +19,9 @@ export const addHandlers = (name: keyof typeof languages, folder: string): void 
   if (name === "ts") {
     symlinkSync(join(root, "node_modules"), join(folder, "node_modules"))
     edit("main.ts", (template) => template.replace('"glomers"', entry("index")))
-    writeFileSync(join(folder, "node.test.ts"), testOfEcho)
+    edit("node.test.ts", (template) =>
+      template.replace('"glomers/vitest"', entry("../workbench/exports/vitest")).replace(/workload: .*/s, optionsOfEcho)
+    )
   }
 }
 
@@ -27,11 +29,8 @@ const root = join(import.meta.dirname, "../../../../../..")
 
 const entry = (name: string) => JSON.stringify(pathToFileURL(join(root, "src", `${name}.ts`)))
 
-/** The first test of the template in TypeScript, for the call that the handlers below answer. */
-const testOfEcho = `import { Echo } from ${entry("protocol")}
-import { it } from ${entry("../workbench/exports/vitest")}
-import { layer } from "./node.ts"
-it.cluster("answers", layer, { size: 1 }, ({ nodes: [node] }) => node.call(Echo.echo, { echo: "hello" }))`
+/** The options with which the template's test in TypeScript sends the call that the handlers below answer. */
+const optionsOfEcho = `workload: "echo", nodeCount: 1, timeLimit: "1 second" })`
 
 /** The place in each template, and its replacement. */
 const handlers = {

@@ -24,7 +24,7 @@ export const ownTestCases: ReadonlyArray<Case> = [
   {
     behaviour: "ends if a handler prints to stdout",
     action: "print",
-    // The tests in Go and TypeScript start no process, so their node's messages do not go through stdout.
+    // The test in Go starts no process, and the runtime in TypeScript sends the console's output to stderr.
     verify: ({ code, output }, language) => assert.strictEqual(code === 0, ["go", "ts"].includes(language), output)
   },
   {
