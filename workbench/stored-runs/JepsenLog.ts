@@ -4,7 +4,8 @@ import { find as findChallenge } from "../../src/challenges/registry.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import { textOf } from "../../src/services/storage/Files.ts"
 import { CannotRun } from "../plan/CannotRun.ts"
-import { limitsUnderMaelstrom } from "../plan/Challenges.ts"
+import * as MaelstromLimits from "../plan/MaelstromLimits.ts"
+import * as OfficialLimits from "../plan/OfficialLimits.ts"
 import * as Arguments from "../plan/test-flags/Arguments.ts"
 import * as Flags from "../plan/test-flags/Flags.ts"
 import * as NodeFlags from "../plan/test-flags/NodeFlags.ts"
@@ -44,13 +45,20 @@ export const subject = Effect.fn("JepsenLog.subject")(function* (folder: string)
 })
 
 /**
- * The limits that `glomers maelstrom` applied to the run, if it is judged as this workload. The run of another program
- * names no challenge, and its flags do not tell 3d from 3e, so it has no limits.
+ * The limits that `glomers maelstrom` applied to the run if it is judged as this workload, or a remark on why it
+ * applied none. The run of another program has no limits: it names no challenge, and 3d and 3e have the same flags.
  */
 export const limits = Effect.fn("JepsenLog.limits")(function* (folder: string, workload: string) {
   const words = Option.getOrElse(yield* commandLine(yield* fileIn(folder)), () => [])
   const challenge = findChallenge(ownNode(words)?.challenge ?? "")
-  return challenge?.workload === workload ? limitsUnderMaelstrom(challenge, words) : undefined
+  if (challenge?.workload !== workload) {
+    return { limits: undefined, unchecked: [] }
+  }
+  const cause = MaelstromLimits.turnedOffBy(challenge, words)
+  return {
+    limits: cause === undefined ? challenge.limits : undefined,
+    unchecked: OfficialLimits.unchecked([challenge], () => cause)
+  }
 })
 
 /** The challenge and the strategy of the nodes, if they were ours. */

@@ -4,8 +4,9 @@ import * as StoredRun from "../../stored-runs/StoredRun.ts"
 import * as NatsFlags from "../command-flags/NatsFlags.ts"
 import * as ProgramFlags from "../command-flags/ProgramFlags.ts"
 import { cannotRun } from "../../plan/CannotRun.ts"
+import * as OfficialLimits from "../../plan/OfficialLimits.ts"
 import * as Version from "../../plan/Version.ts"
-import { prepareFolder } from "../output/Output.ts"
+import { prepareFolder, remark } from "../output/Output.ts"
 import type { Nodes } from "../../plan/TestPlan.ts"
 import { runAndPrint } from "./runTests.ts"
 import type { TestInput } from "./TestInput.ts"
@@ -22,6 +23,7 @@ export const replayRun = Effect.fn("replayRun")(function* (
   if (shrink && plan.nodes.kind === "cluster") {
     return yield* cannotRun("tests of a cluster are not shrunk: see glomers replay")
   }
+  yield* remark(OfficialLimits.remarks([plan]))
   yield* prepareFolder(out)
   const output = { directory: out, keep: "all", shrink, original: run } as const
   // Runs of processes are not repeatable, so it may take several runs until one fails again.

@@ -2,6 +2,7 @@
 import { find } from "../../../src/challenges/registry.ts"
 import { truncate } from "../../data/DisplayText.ts"
 import { flagsOfNodes, flagsOfOptions, testOptions } from "../../plan/test-flags/TestFlags.ts"
+import * as OfficialLimits from "../../plan/OfficialLimits.ts"
 import { publishedResults } from "../../plan/PublishedResults.ts"
 import * as Finding from "../../checkers/findings/Finding.ts"
 import type { Faults } from "../../world/network/Fate.ts"
@@ -18,9 +19,12 @@ export const summary = (
   report: TestReport.TestReport,
   surroundings: Pick<PageData.Summary, "again" | "files" | "example" | "pinpoint">
 ): PageData.Summary => {
-  const { challenge, nodes, options, remarks, seed, smallest, strategy, traffic, workload } = report
+  const { challenge, nodes, options, seed, smallest, strategy, traffic, workload } = report
   const { again } = surroundings
   const plane = planeOf(report)
+  // A run that fails needs no warning that it might have missed a limit too.
+  const unchecked = report.valid ? OfficialLimits.remarksOnRun(report).map((remark) => `Note: ${remark}.`) : []
+  const remarks = [...(report.remarks ?? []), ...unchecked]
   return {
     title: ReportTable.title(report),
     settings: [
@@ -36,7 +40,7 @@ export const summary = (
     ...(nodes?.kind === "cluster" && { clocks: ofObserver }),
     anomalies: report.anomalies,
     warnings: report.warnings,
-    ...(remarks && { remarks }),
+    ...(remarks.length > 0 && { remarks }),
     ...(traffic && { traffic }),
     ...(plane && { plane }),
     ...(smallest && again !== undefined && { smallest: smallestOf(smallest, again) }),

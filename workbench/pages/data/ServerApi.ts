@@ -56,6 +56,8 @@ export interface LiveTest {
   readonly id: number
   readonly title: string
   readonly command: string
+  /** Names the limits that the test does not check. */
+  readonly remarks: ReadonlyArray<string>
   readonly state: "waiting" | "running" | "ended" | "cancelled" | "failed"
   readonly progress: Progress
   /** How long clients begin operations, in seconds of the test's clock. */

@@ -129,6 +129,13 @@ export const values = (args: Arguments): ReadonlyMap<string, ReadonlyArray<strin
   return found
 }
 
+/** Arguments of Maelstrom without some flags, each of which takes a value. */
+export const without = (args: Arguments, isDropped: (flag: string) => boolean): Arguments => {
+  const { parts, trailing } = walk(args, isDropped)
+  const kept = parts.filter(({ flag }) => flag === undefined || !isDropped(flag))
+  return [...kept.flatMap(({ words }) => words), ...(trailing === undefined ? [] : ["--", ...trailing])]
+}
+
 /** The flags that effect/cli adds to every command. */
 const everywhere = { withValue: ["--completions", "--log-level"], switches: ["--help", "-h", "--version", "--wizard"] }
 

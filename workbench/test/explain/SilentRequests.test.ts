@@ -10,7 +10,7 @@ it.effect("a node that replies after its clients have given up is only said not 
     const settings = { workload: "broadcast", nodeCount: 1, concurrency: 3, timeLimit: "2 seconds" } as const
     const { options, record, workload } = yield* JudgedTest.run({ program: programNamed("replies-late") }, settings)
     assert.match(
-      SilentRequests.remarks({ ...record, ...options, workload }).join(),
+      SilentRequests.describe({ ...record, ...options, workload }).remarks.join(),
       /^No broadcast was answered in time from 0 s to the end at n0/
     )
   })
@@ -33,7 +33,7 @@ it.effect.each([
       const timeouts = record.history.filter(({ error }) => error === "net-timeout").length
       const nodes = nodeCount === 1 ? "n0" : "n0 and n1"
       assert.match(
-        SilentRequests.remarks({ ...record, ...options, workload: workloads.kafka }).join(),
+        SilentRequests.describe({ ...record, ...options, workload: workloads.kafka }).remarks.join(),
         new RegExp(`^${says} from [\\d.]+ s to the end at ${nodes}: ${timeouts} timed out\\.$`)
       )
     }
@@ -63,7 +63,7 @@ const remarksOnPolls = (polls: ReadonlyArray<ReadonlyArray<string>>, lateNanos?:
     })
     history.push({ ...poll, index: history.length, type: "info", time: end, error: "net-timeout" })
   })
-  return SilentRequests.remarks({ history, journal, nodeCount: 1, concurrency: 1, workload: {} })
+  return SilentRequests.describe({ history, journal, nodeCount: 1, concurrency: 1, workload: {} }).remarks
 }
 
 const [poll, commit] = [["poll"], ["poll", "commit_offsets"]]
@@ -96,7 +96,7 @@ it("a silence without an earlier answer begins with its first unanswered request
     { ...write, index: 2, type: "info", process: 0, time: 7e9, error: "net-timeout" },
     { ...write, index: 3, type: "info", process: 1, time: 7e9, error: "net-timeout" }
   ] as const
-  assert.deepStrictEqual(SilentRequests.remarks({ history, nodeCount: 1, concurrency: 2, workload: {} }), [
+  assert.deepStrictEqual(SilentRequests.describe({ history, nodeCount: 1, concurrency: 2, workload: {} }).remarks, [
     "No write was answered from 1.7 s to the end at n0: 2 timed out."
   ])
 })

@@ -24,7 +24,7 @@ import type { parameters } from "./command.ts"
 /** Judges a history and prints the verdict. Fails with `Invalid` if it is not valid. */
 export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<typeof parameters>) {
   const run = yield* openRun(input.run)
-  const { hasLimits, isText, options, report, settings } = yield* judgeStored(run, {
+  const { hasLimits, isText, options, report, settings, uncheckedLimits } = yield* judgeStored(run, {
     ...input,
     nodeNames: yield* nodeNames(input)
   })
@@ -39,6 +39,7 @@ export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<ty
       : [`${yield* StoredRun.historyFile(run)} has only the operations on key ${key} of a run`]),
     ...(isText ? aboutText(workloads[report.workload], report.strict) : []),
     ...(assumed === undefined ? [] : [`${run.path} ${lacking}: all that are not given are ${assumed}`]),
+    ...(input.limits ? uncheckedLimits : []),
     ...(hasOtherFlags ? [] : yield* disagreement(run, report.results.validity))
   ])
   if (input.json) {

@@ -126,7 +126,7 @@ const read = Effect.fnUntraced(function* (
     return Option.isNone(written) ? ofMaelstrom : { ...ofMaelstrom, verdict: MaelstromResults.verdict(written.value) }
   }
   const results = MaelstromResults.results(workload, written.value)
-  const official = yield* JepsenLog.limits(folder, workload)
+  const { limits: official } = yield* JepsenLog.limits(folder, workload)
   const { limits, valid } = Figures.withinLimits(
     results.validity === true,
     official,

@@ -6,6 +6,8 @@ import * as Settings from "../../../nats/Settings.ts"
 import type { ClusterNodes, TestPlan } from "../../../plan/TestPlan.ts"
 import * as NatsFlags from "../../command-flags/NatsFlags.ts"
 import * as IgnoredFlags from "../../output/IgnoredFlags.ts"
+import { remark } from "../../output/Output.ts"
+import * as OfficialLimits from "../../../plan/OfficialLimits.ts"
 import { excluding, nameOf } from "../../../plan/test-flags/TestFlags.ts"
 import { type CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
 import { planFor, type Request } from "../../../plan/TestRequest.ts"
@@ -27,7 +29,9 @@ export const testHereOrOnCluster = Effect.fn("glomers.test")(function* (input: T
         `${text}: glomers cluster up ${challenge ?? "5b"} --nodes 3 --cluster ${cluster} --transport ${server} starts one`
       )
     )
-    return [yield* plan(input, challenge, { server, cluster, record })]
+    const all = [yield* plan(input, challenge, { server, cluster, record })]
+    yield* remark(OfficialLimits.remarks(all))
+    return all
   })
   return yield* Effect.provide(
     runTests(input, { plan: (request) => Effect.tap(planned(request), IgnoredFlags.ofTest) }),

@@ -38,7 +38,7 @@ export const NewTestPage = ({ command, from }: Props) => {
       {form?.isUnknown === true && <p>{from} does not say how it was run. Choose a test yourself.</p>}
       {form !== undefined && (
         <div class="card">
-          <ScenarioForm {...form} onSubmit={submit} />
+          <ScenarioForm {...form} usualSeed="default" onSubmit={submit} />
         </div>
       )}
     </Page>

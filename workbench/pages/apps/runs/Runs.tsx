@@ -232,7 +232,7 @@ const LiveTests = () => {
 const isGoing = ({ state }: LiveTest): boolean => state === "running" || state === "waiting"
 
 const LiveRow = ({ test }: { readonly test: LiveTest }) => {
-  const { command, id, problem, progress, run, state, timeLimit, title } = test
+  const { command, id, problem, progress, remarks, run, state, timeLimit, title } = test
   const { messages, operations, seconds } = progress
   const isRunning = state === "running"
   const action = isGoing(test) ? "Cancel" : "Dismiss"
@@ -240,6 +240,9 @@ const LiveRow = ({ test }: { readonly test: LiveTest }) => {
     <li>
       <div>
         <strong>{title}</strong> <code class="muted">{command}</code>
+        {remarks.map((remark) => (
+          <p key={remark}>Note: {remark}.</p>
+        ))}
         {problem !== undefined && <p class="bad">{problem}</p>}
       </div>
       <div class="state">

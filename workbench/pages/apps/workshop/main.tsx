@@ -38,6 +38,7 @@ const App = () => {
               choices={Saved.choices}
               scenario={Saved.scenarioOf(place.value)}
               program={task && "your program"}
+              usualSeed="0"
               onSubmit={Session.open}
             />
           </details>
