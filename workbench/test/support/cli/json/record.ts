@@ -26,7 +26,8 @@ const releases = [
   "f6ba0000",
   "3217e999",
   "9ae45a20",
-  "ffd4c6a5"
+  "ffd4c6a5",
+  "b4bf0508"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
