@@ -1,10 +1,11 @@
 /**
  * Decides which host a server's certificate must name, and so which servers get the login.
  *
- * A server announces other servers before the encryption begins, so anyone on the way can add a host of their own, for
- * which a public authority signs a certificate. An announced name therefore counts only under the user's own authority.
+ * A listed server needs a certificate for its own host, and an announced server needs a certificate for any listed
+ * host. Under the user's own authority, a certificate for the announced host is enough too. A public authority does not
+ * count there, because servers are announced before the encryption begins. Anyone on the way can add a host of their
+ * own, for which a public authority signs a certificate.
  */
-import { isIP } from "node:net"
 import type { PeerCertificate } from "node:tls"
 import { domainToASCII } from "node:url"
 import type { Server } from "@nats-io/transport-node"
@@ -29,10 +30,7 @@ export const make = Effect.fnUntraced(function* ({
     if (listed.some(({ hostname, port }) => hostname === server.hostname && port === server.port)) {
       return check(server.hostname)
     }
-    if (ca) {
-      return check(announcedHost(server))
-    }
-    const errors = listed.map(({ hostname }) => check(hostname))
+    const errors = (ca ? [...listed, server] : listed).map(({ hostname }) => check(hostname))
     if (errors.includes(undefined)) {
       return undefined
     }
@@ -53,10 +51,6 @@ const endpointOf = (server: string): Pick<Server, "hostname" | "port"> => {
     port: Number(server.slice(colon + 1))
   }
 }
-
-/** A server that was announced by its IP address must have the name of the announcing server, if that has a name. */
-const announcedHost = ({ hostname, tlsName }: Server): string =>
-  isIP(hostname) !== 0 && tlsName !== "" ? tlsName : hostname
 
 const logSkipped = (url: string): Effect.Effect<void> =>
   Effect.logWarning(

@@ -98,7 +98,14 @@ describe.skipIf(!NatsServer.isInstalled)("an announced server", () => {
     { has: "the listed name in lower case", certificates: names, listed: "LOCALHOST", announced: "127.0.0.1" },
     { has: "the listed IP address", certificates: ips, listed: "127.0.0.1", announced: "localhost" },
     { has: "the listed IP address in full", certificates: ips, listed: "127.1", announced: "127.0.0.1" },
-    { has: "its own name, from --nats-ca", certificates: ownCertificates, listed: "127.0.0.1", settings: { ca } }
+    { has: "its own name, from --nats-ca", certificates: ownCertificates, listed: "127.0.0.1", settings: { ca } },
+    {
+      has: "its own IP address, from --nats-ca",
+      certificates: ["name-only", "ip-only", "ip-only"],
+      listed: "localhost",
+      announced: "127.0.0.1",
+      settings: { ca }
+    }
   ])("is used if its certificate has $has", ({ announced = "localhost", certificates, listed, settings }) =>
     Effect.gen(function* () {
       const { kill, ports } = yield* cluster(certificates, announced)
@@ -108,6 +115,44 @@ describe.skipIf(!NatsServer.isInstalled)("an announced server", () => {
       yield* until(() => reconnections() > 0 || skipped().length > 0)
       assert.deepStrictEqual(skipped(), [])
     }).pipe(run)
+  )
+
+  it.live("is used after its restart if its certificate from --nats-ca has the listed name", () =>
+    Effect.gen(function* () {
+      const { kill, ports, start } = yield* cluster(names, "127.0.0.1")
+      // Each restart moves `kill` on to the next server, so the listed server is killed last.
+      yield* Effect.andThen(kill, start)
+      const { connect, skipped } = client(`tls://localhost:${ports[0]}`, { ca })
+      const { connection, reconnections } = yield* connect
+      for (const restarted of ports.slice(1)) {
+        const isAnnounced = () => connection.getServers().some(({ port }) => port === restarted)
+        yield* kill
+        yield* until(() => !isAnnounced())
+        yield* start
+        yield* until(isAnnounced)
+      }
+      yield* kill
+      yield* until(() => reconnections() > 0 || connection.getServers().every(({ reconnects }) => reconnects > 2))
+      assert.strictEqual(reconnections(), 1)
+      assert.deepStrictEqual(skipped(), [])
+    }).pipe(run)
+  )
+
+  it.live(
+    "gets no login if its certificate from --nats-ca names neither a listed host nor its own, and is logged",
+    () =>
+      Effect.gen(function* () {
+        const { kill, ports } = yield* cluster(ownCertificates, "127.0.0.1")
+        const { connect, skipped } = client(`tls://127.0.0.1:${ports[0]}`, { ca })
+        const { connection, reconnections } = yield* connect
+        yield* kill
+        yield* until(() => reconnections() > 0 || connection.getServers().every(({ reconnects }) => reconnects > 2))
+        assert.strictEqual(reconnections(), 0)
+        assert.sameMembers(
+          skipped(),
+          ports.slice(1).map((port) => warning(port).replace("localhost", "127.0.0.1"))
+        )
+      }).pipe(run)
   )
 
   it.live("is used with a public certificate of its own once it is listed", () =>
