@@ -27,7 +27,17 @@ it("names a request that is repeated with its id until the end, and never answer
   assert.deepStrictEqual(
     remarksOf(() => [copy(1, 7)]),
     [
-      "No copy between nodes was ever answered, although each had a msg_id and 20 of 20 arrived. " +
+      "No copy between nodes got a reply with in_reply_to, although each had a msg_id and 20 of 20 arrived. " +
+        "They were still being repeated at the end."
+    ]
+  )
+})
+
+it("claims only that in_reply_to is missing if a node answers by type", () => {
+  assert.deepStrictEqual(
+    remarksOf((second) => [{ type: "copy_ok", msg_id: second + 1, success: second % 2 === 0 }]),
+    [
+      "No copy_ok between nodes got a reply with in_reply_to, although each had a msg_id and 20 of 20 arrived. " +
         "They were still being repeated at the end."
     ]
   )

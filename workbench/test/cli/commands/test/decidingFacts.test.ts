@@ -21,12 +21,12 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers", (it) => {
     )
   )
 
-  it.effect("says that requests between nodes are never answered, although the run is valid", () =>
+  it.effect("says that requests between nodes get no reply with in_reply_to, although the run is valid", () =>
     Effect.gen(function* () {
       const tested = yield* test("unanswered-copy.mjs", "3b --node-count 2 --time-limit 1")
       for (const { code, stdout } of [tested, yield* invoke(["check", tested.run])]) {
         assert.strictEqual(code, 0)
-        assert.include(stdout, "  note: No copy between nodes was ever answered")
+        assert.include(stdout, "  note: No copy between nodes got a reply with in_reply_to")
       }
     })
   )
