@@ -23,7 +23,10 @@ export const textOf = (file: string): Effect.Effect<Option.Option<string>, never
 
 /** Describes an error in one line, with its file if there is one: `notes/a.log: no space left on device (ENOSPC)`. */
 export const describe = ({ message, reason }: PlatformError.PlatformError): string => {
-  const meaning = describeErrno(reason.cause)
+  const { cause } = reason
+  // Node itself refuses to read a file of more than 2 GiB, so that error has no number of the operating system.
+  const isTooLarge = cause instanceof Error && codeOf(cause) === "ERR_FS_FILE_TOO_LARGE"
+  const meaning = isTooLarge ? cause.message : describeErrno(cause)
   const path = "pathOrDescriptor" in reason ? reason.pathOrDescriptor : undefined
   return meaning === undefined ? message : Predicate.isString(path) ? `${path}: ${meaning}` : meaning
 }

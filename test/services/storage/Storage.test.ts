@@ -85,6 +85,19 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
+  it.effect("names the size as the reason why it cannot open a log of more than 2 GiB", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* temporaryFolder
+      const [path, bytes] = [`${folder}/items.log`, 2 ** 31 + 1]
+      // The file is sparse, so it takes no space on the disk.
+      yield* fileSystem.writeFileString(path, "")
+      yield* fileSystem.truncate(path, bytes)
+      const { text } = yield* Effect.flip(open(folder))
+      assert.strictEqual(text, `the disk failed: ${path}: File size (${bytes}) is greater than 2 GiB`)
+    })
+  )
+
   it.effect("syncs the records that it recovers, because a killed process may not have synced them", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
