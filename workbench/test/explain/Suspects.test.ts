@@ -1,5 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { index } from "../../explain/IndexedRun.ts"
+import * as Proof from "../../explain/Proof.ts"
+import * as Suspects from "../../explain/Suspects.ts"
+import { workloads } from "../../workloads/Workloads.ts"
 import { parseOrThrow } from "../../world/faults/Intervention.ts"
 import { claimOf } from "../support/explain/claims.ts"
 import { explain } from "../support/explain/mistakes.ts"
@@ -66,6 +70,30 @@ describe("a counter's wrong total", () => {
       const { claims, shown, steps } = yield* wrongTotal(variant, { concurrency: 1 }, workload)
       const [step] = claims.find(({ kind }) => kind === "example").steps
       assert.strictEqual(shown.find(({ id }) => id === steps[step].message.id).body.type, "add")
+    })
+  )
+
+  it.effect("is explained with one look at each stored value, although many additions overlap its write", () =>
+    Effect.gen(function* () {
+      const settings = { ...busy, nodeCount: 1, latency: "20 millis", latencyDist: "exponential" } as const
+      const { all, record } = yield* explain("repeats-stored-addition plus-one struct", "g-counter", settings)
+      const looks = new Map<number, number>()
+      const journal = record.journal.map((entry) => {
+        const { body, id } = entry.message
+        const to = {
+          ...body.to,
+          get total() {
+            looks.set(id, (looks.get(id) ?? 0) + 1)
+            return body.to.total
+          }
+        }
+        return body.type === "cas" ? { ...entry, message: { ...entry.message, body: { ...body, to } } } : entry
+      })
+      const run = index({ ...record, ...settings, journal, workload: workloads["g-counter"] })
+      const anomaly = all.find(({ name }) => name === "final-read-unacceptable")
+      Suspects.addition(run, anomaly, Proof.make(run, anomaly, true).answer)
+      assert.isAbove(looks.size, 10)
+      assert.deepStrictEqual(new Set(looks.values()), new Set([1]))
     })
   )
 
