@@ -71,7 +71,8 @@ const differences = (one: unknown, other: unknown): ReadonlyArray<string> => {
   return [...counts].flatMap(([word, count]) => (count === 0 ? [] : word))
 }
 
-const numbersIn = (value: unknown): ReadonlyArray<number> =>
+/** The integers in the JSON of a value, including those in its strings. */
+export const numbersIn = (value: unknown): ReadonlyArray<number> =>
   JSON.stringify(value)
     ?.match(/(?<![\w-])-?\d+\b/g)
     ?.map(Number) ?? []

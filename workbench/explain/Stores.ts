@@ -12,19 +12,23 @@ import { bodyOf, type Traced } from "../record/Trace.ts"
 import * as Accesses from "../world/stores/Accesses.ts"
 import type { Change } from "./Explanation.ts"
 import { endOf, type Reason, type Run } from "./IndexedRun.ts"
+import * as LostCommit from "./LostCommit.ts"
 import { isWrite, type Proof } from "./Proof.ts"
 import * as Relevance from "./Relevance.ts"
 import { changeOf, entryOf, shortText } from "./Values.ts"
 
 /**
  * Finds a stale value that a node read during a wrong operation, or kept reading before it. It is a cause only if the
- * anomaly is about the missed value, see `Relevance`. Otherwise it `isObserved`.
+ * anomaly is about the missed value, see `Relevance` and `LostCommit`. Otherwise it `isObserved`.
  */
 export const findStaleRead = (run: Run, anomaly: Anomaly, proof: Proof): Reason | undefined => {
   const during = staleReadsIn(run, proof)
   const reads = during.length > 0 ? during : proof.blamed.flatMap((call) => stuckReadsBefore(run, call))
   const missed = reads.map(({ last, value }) => ({ had: value, missed: last!.value }))
-  const relevant = reads[Relevance.staleRead(anomaly, proof, missed)]
+  const commit = LostCommit.of(anomaly)
+  const relevant = commit
+    ? reads.find((read) => missesCommit(commit, read, read.last!))
+    : reads[Relevance.staleRead(anomaly, proof, missed)]
   return relevant === undefined ? reads[0] && { ...staleRead(reads[0]), isObserved: true } : staleRead(relevant)
 }
 
@@ -41,8 +45,10 @@ export const findOverwrite = (run: Run, anomaly: Anomaly, proof: Proof): Reason 
     .filter(({ answer, last }) => isInTime(answer) && (changing.length === 0 || isDuring(run, calls, last!.asked)))
     .flatMap((write) => overwritesOf(run)(write) ?? [])
     .filter(({ newer, reason }) => reason.cause.kind !== "blind-write" || !isRequested(run, newer))
-  const isRelevant = Relevance.overwrite(run, anomaly, proof)
-  const all = related.filter(({ basis, newer }) => isRelevant(basis?.value, newer.last!.value, newer.value))
+  const [commit, isRelevant] = [LostCommit.of(anomaly), Relevance.overwrite(run, anomaly, proof)]
+  const all = related.filter(({ basis, newer }) =>
+    commit ? losesCommit(run, proof, commit, newer) : isRelevant(basis?.value, newer.last!.value, newer.value)
+  )
   // A node that has lost a race for one key may go on to write an unread key, whose name it has derived from the first.
   const races = all.filter(({ basis, newer }) => isUpdate(newer, basis)).map(({ newer }) => newer.asked)
   const followsRace = ({ message, position }: Traced) =>
@@ -52,6 +58,30 @@ export const findOverwrite = (run: Run, anomaly: Anomaly, proof: Proof): Reason 
   const writes = run.calls.filter((call) => isWrite(run, call))
   const overwrite = changed.find(({ newer }) => isDuring(run, writes, newer.last!.asked)) ?? changed[0] ?? relevant[0]
   return overwrite?.reason ?? (related[0] && { ...related[0].reason, isObserved: true })
+}
+
+/** Whether the value of an access lacks a commit that an earlier write to its key had stored. */
+const missesCommit = (commit: LostCommit.LostCommit, { place, value }: Access, earlier: Access): boolean =>
+  LostCommit.isOnlyIn(commit, place.key, earlier.value, value)
+
+/**
+ * Whether a write undid a commit, which stayed missing until the last read that the node received before its wrong
+ * answer. If that node made no such read, the last write without the commit takes the place of the read.
+ */
+const losesCommit = (run: Run, proof: Proof, commit: LostCommit.LostCommit, write: Access): boolean => {
+  const lacksCommit = (access: Access) => same(access.place, write.place) && missesCommit(commit, access, write.last!)
+  if (!lacksCommit(write)) {
+    return false
+  }
+  const { answer, blamed, isInTime } = proof
+  const reads = accessesOf(run)
+    .filter((each) => each.isRead && isDuring(run, blamed, each.asked) && answeredAt(each) < (answer?.position ?? 0))
+    .toSorted((left, right) => answeredAt(left) - answeredAt(right))
+  const seen =
+    reads.findLast(lacksCommit) ??
+    accessesOf(run).findLast((each) => !each.isRead && isInTime(each.answer) && lacksCommit(each))!
+  const since = write.answer.position
+  return since <= seen.answer.position && writesBefore(seen, since).every(lacksCommit)
 }
 
 /** Whether a client asked for this very write to a register, whatever the register held. Such a write loses nothing. */
