@@ -165,11 +165,14 @@ const nothing = Result.succeed(undefined)
 const codeFence = /^\s*(```|~~~)[`~]*\s*\w*\s*$/
 
 /** The number of brackets that a text opens, less those that it closes. Strings and comments do not count. */
-const openBrackets = (text: string): number =>
-  (text.match(/"[^"\\]*(?:\\.[^"\\]*)*"|;.*|[()[\]{}]/g) ?? []).reduce(
-    (depth, word) => depth + Number("([{".includes(word)) - Number(")]}".includes(word)),
-    0
-  )
+const openBrackets = (text: string): number => {
+  let depth = 0
+  // An array of all brackets could exhaust the heap, since the text may have been refused for their number.
+  for (const [word] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|;.*|[()[\]{}]/g)) {
+    depth += Number("([{".includes(word)) - Number(")]}".includes(word))
+  }
+  return depth
+}
 
 type Converter = (piece: Uint8Array) => Uint8Array
 

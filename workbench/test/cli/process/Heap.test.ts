@@ -37,7 +37,9 @@ describeProgram("a heap that runs out", (it) => {
       const file = `${yield* temporaryDirectory}/history.jsonl`
       const entry = `{"type":"ok","f":"read","process":0,"value":[${"{},".repeat(2_000_000)}{}]}`
       yield* (yield* FileSystem.FileSystem).writeFileString(file, entry)
-      const { code, stderr } = yield* run(["check", "-w", "broadcast", file], smallHeap)
+      const { code, stderr } = yield* run(["check", "-w", "broadcast", file], {
+        NODE_OPTIONS: "--max-old-space-size=40"
+      })
       assert.strictEqual(code, 2)
       assert.match(stderr, /history\.jsonl:1: .* more than \d+ lists and maps, the limit for this heap/)
     })
