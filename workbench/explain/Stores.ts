@@ -25,7 +25,7 @@ export const findStaleRead = (run: Run, anomaly: Anomaly, proof: Proof): Reason 
   const during = staleReadsIn(run, proof)
   const reads = during.length > 0 ? during : proof.blamed.flatMap((call) => stuckReadsBefore(run, call))
   const missed = reads.map(({ last, value }) => ({ had: value, missed: last!.value }))
-  const commit = LostCommit.of(anomaly)
+  const commit = LostCommit.of(run, anomaly)
   const relevant = commit
     ? reads.find((read) => missesCommit(commit, read, read.last!))
     : reads[Relevance.staleRead(anomaly, proof, missed)]
@@ -45,7 +45,7 @@ export const findOverwrite = (run: Run, anomaly: Anomaly, proof: Proof): Reason 
     .filter(({ answer, last }) => isInTime(answer) && (changing.length === 0 || isDuring(run, calls, last!.asked)))
     .flatMap((write) => overwritesOf(run)(write) ?? [])
     .filter(({ newer, reason }) => reason.cause.kind !== "blind-write" || !isRequested(run, newer))
-  const [commit, isRelevant] = [LostCommit.of(anomaly), Relevance.overwrite(run, anomaly, proof)]
+  const [commit, isRelevant] = [LostCommit.of(run, anomaly), Relevance.overwrite(run, anomaly, proof)]
   const all = related.filter(({ basis, newer }) =>
     commit ? losesCommit(run, proof, commit, newer) : isRelevant(basis?.value, newer.last!.value, newer.value)
   )

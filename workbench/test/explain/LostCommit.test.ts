@@ -15,15 +15,24 @@ const forms: Readonly<Record<string, Form>> = {
   "a key that is a list": (log, offsets) => [["commit", log], offsets[log]],
   "a key that names a node too": (log, offsets) => [`n1/${log}`, offsets[log]],
   "a key with a version": (log, offsets) => [`v1/${log}`, offsets[log]],
+  "a key that names the challenge": (log, offsets) => [`5b/commit/${log}`, offsets[log]],
+  "a key that spells out a node": (log, offsets) => [`node1/${log}`, offsets[log]],
+  "a key with a tuple": (log, offsets) => [`log_${log}`, [16, offsets[log]]],
   "a key with text": (log, offsets) => [log, `${offsets[log]}`],
   "a key with other fields": (log, offsets, by) => [log, { offset: offsets[log], by, records: [20, 21] }],
   "one object": (_, offsets) => ["commits", offsets],
   "an object of a node": (_, offsets) => ["commits_n1", offsets],
+  "an object of shard 0": (_, offsets) => ["commits_0", offsets],
+  "an object of shard 1": (_, offsets) => ["shard_1", { offsets }],
   "an object with prefixes": (_, offsets) => ["state", Record.mapKeys(offsets, (log) => `commit_${log}`)],
   "an object with texts": (_, offsets) => ["commits", Record.map(offsets, String)],
   "a nested object": (_, offsets) => ["state", { offsets, next: Record.map(offsets, () => 30) }],
   "JSON text": (_, offsets) => ["commits", JSON.stringify({ offsets })],
   "a list of pairs": (_, offsets) => ["commits", Object.entries(offsets).toSorted(([, a], [, b]) => a - b)],
+  "pairs of numbers": (_, offsets) => [
+    "commits",
+    Record.collect(offsets, (log, offset) => [Number(log) || log, offset])
+  ],
   "a list of objects": (_, offsets) => ["commits", Record.collect(offsets, (log, offset) => ({ log, offset }))]
 }
 
@@ -100,4 +109,12 @@ it.each([
   { what: "a field", form: (log, offsets) => [`records/${log}`, { 1: offsets[log] }] }
 ])("a lost commit of log 1 is not blamed on $what for offset 1 of another log", ({ form }) => {
   assert.isUndefined(explainLoss(form, "1", fall("8")).cause)
+})
+
+it.each([
+  { what: "its lock", form: (log, offsets) => [`lock_${log}`, offsets[log] === 15 ? 1_700_000_000 : 0] },
+  { what: "its records", form: (log, offsets) => [`log_${log}`, [1, 2, 3, 4, offsets[log]]] },
+  { what: "its records with their offsets", form: (log, offsets) => [`log_${log}`, [[14, offsets[log]]]] }
+])("a lost commit of a log is not blamed on a write of $what", ({ form }) => {
+  assert.isUndefined(explainLoss(form, "1", fall("1")).cause)
 })
