@@ -9,12 +9,13 @@ import { flagArguments } from "./Challenges.ts"
 import { inShortRun, isShortened } from "./OfficialLimits.ts"
 import * as Arguments from "./test-flags/Arguments.ts"
 
-/** The user's flags without those that would turn off the limits although they change nothing. */
+/** The user's flags, without those of the load and the network if all of these only repeat the official run. */
 export const effective = (challenge: Challenge, flags: Arguments.Arguments): Arguments.Arguments => {
   const given = Arguments.values([...flagArguments(challenge.flags), ...flags])
-  return challenge.limits === undefined || isShort(challenge, given)
-    ? flags
-    : Arguments.without(flags, (flag) => ofLoad.includes(flag) && isOfficial(challenge, given, flag))
+  const changesNothing = ofLoad.every((flag) => !given.has(flag) || isOfficial(challenge, given, flag))
+  return challenge.limits !== undefined && changesNothing && !isShort(challenge, given)
+    ? Arguments.without(flags, (flag) => ofLoad.includes(flag))
+    : flags
 }
 
 /** Names the flags of a whole command line that turn off the limits; undefined if none does. */

@@ -16,7 +16,8 @@ describe("the limits under Maelstrom", () => {
     ["--concurrency 25 --topology tree4", "--topology tree4", undefined],
     ["--time-limit 5", "--time-limit 5", undefined],
     ["--rate 100 --time-limit 5", "--rate 100 --time-limit 5", "--rate and a shorter --time-limit"],
-    ["--node-count 25 --latency 0", "--latency 0", "--latency"],
+    ["--node-count 25 --latency 0", "--node-count 25 --latency 0", "--latency"],
+    ["--node-count 5 --concurrency 25", "--node-count 5 --concurrency 25", "--node-count"],
     ["--rate 100 --rate 5", "--rate 100 --rate 5", "--rate"],
     ["--concurrency 2n", "--concurrency 2n", "--concurrency"],
     ["--nemesis partition", "--nemesis partition", "--nemesis"]
