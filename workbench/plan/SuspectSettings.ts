@@ -7,7 +7,7 @@ import type { TestResult } from "../run/TestResult.ts"
 import { isShortened } from "./OfficialLimits.ts"
 import type { TestPlan } from "./TestPlan.ts"
 
-/** The result of a run, and whether a node that seemed silent did reply, after its clients had given up. */
+/** The result of a run, and whether a node that seemed silent replied too late, although no fault delayed it. */
 interface Judgement {
   readonly result: TestResult
   readonly hasLateReply: boolean

@@ -12,6 +12,7 @@ describeProgram("a failure", (it) => {
   it.effect.each([
     { node: "log-with-key-for-each-record", flags: "5b --strict --rate 250", names: ["--strict"] },
     { node: "log-with-key-for-each-record", flags: "5b --strict --rate 250 --latency 3", names: [] },
+    { node: "waits-and-overwrites", flags: "4 --strict", names: [] },
     { node: "keeps-lock-at-duplicate", flags: "3b --strict --time-limit 15", names: [] },
     { node: "sends-twice", flags: "3e --time-limit 1.5 --recovery 2", names: ["--time-limit"] },
     { node: "ignores-gossip", flags: "3b --time-limit 1 --recovery 2", names: [] }
