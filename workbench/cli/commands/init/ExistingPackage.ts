@@ -25,6 +25,6 @@ const EsManifest = Schema.fromJsonString(Schema.Struct({ type: Schema.Literal("m
 export const sources = Effect.fn("ExistingPackage.sources")(function* (
   folder: string
 ): Effect.fn.Return<ReadonlyArray<string>, PlatformError.PlatformError, FileSystem.FileSystem> {
-  const patterns = ["**/*.{js,jsx,ts,tsx}", ".*.{js,ts}", "!**/node_modules/**"]
+  const patterns = ["**/*.{js,jsx,ts,tsx}", ".*.{js,ts}", ".*/**/*.{js,ts}", "bin/*", "!**/node_modules/**"]
   return yield* (yield* FileSystem.FileSystem).glob(patterns, { root: folder })
 })
