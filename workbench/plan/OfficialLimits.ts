@@ -1,10 +1,9 @@
 /** Decides whether the limits of a challenge hold in a run of the workbench, and says why they do not. */
 import { Duration, Option } from "effect"
 import type { Challenge } from "../../src/challenges/Challenge.ts"
-import { challenges } from "../../src/challenges/registry.ts"
+import { challenges, find } from "../../src/challenges/registry.ts"
 import * as TestFlags from "./test-flags/TestFlags.ts"
 import type { TestPlan } from "./TestPlan.ts"
-import { planOf, type TestReport } from "./TestReport.ts"
 
 /** The flags that a user has typed. A stored run does not record them. */
 type Typed = Partial<TestFlags.AllFlags> & { readonly search?: Option.Option<string> }
@@ -47,13 +46,19 @@ export const remarks = (plans: ReadonlyArray<TestPlan>, typed: Typed = {}): Read
     if (own === undefined) {
       return plans.some((plan) => hasFlagsOf(challenge, plan)) ? "--workload alone; name the challenge too" : undefined
     }
-    return own.limits === null ? (turnedOffBy(challenge, own, typed) ?? otherCause(own, typed)) : undefined
+    return own.limits === null ? (turnedOffBy(challenge, own, typed) ?? searchOf(own, typed)) : undefined
   })
 
-/** The remark on the limits that a stored run has not checked. */
-export const remarksOnRun = (report: TestReport): ReadonlyArray<string> => {
-  const plan = planOf(report)
-  return plan === undefined ? [] : remarks([plan])
+/** The remark on the limits that the plan of a stored run does not check. Not every cause can be read from a plan. */
+export const remarksOnStored = (plan: TestPlan | undefined): ReadonlyArray<string> => {
+  const found = plan === undefined ? [] : remarks([plan])
+  const challenge = find(plan?.challenge ?? "")
+  if (found.length > 0 || plan?.limits !== null || challenge?.limits === undefined) {
+    return found
+  }
+  const isShort = isShortened(challenge, Duration.toSeconds(plan.options.timeLimit))
+  const rule = isShort ? ". With a shorter --time-limit, any flag of the load turns them off" : ""
+  return [`the limits of ${challenge.id} are not checked, because the run was stored without them${rule}`]
 }
 
 /** One remark for each cause that turns off the limits of some of these challenges. */
@@ -73,8 +78,8 @@ const hasFlagsOf = ({ flags, workload }: Challenge, { options, strict, ...plan }
   plan.workload === workload &&
   TestFlags.unofficial(strict ? { ...options, concurrency: options.nodeCount } : options, flags) === undefined
 
-/** Why a plan with the official load and network has no limits: it is a search, or its stored run had none. */
-const otherCause = ({ options }: TestPlan, { search = Option.none() }: Typed): string => {
+/** The flag of a search that has no official latencies or faults. */
+const searchOf = ({ options }: TestPlan, { search = Option.none() }: Typed): string | undefined => {
   const chosen = Option.getOrUndefined(search) ?? TestFlags.flagsOfOptions(options)["search"]
-  return chosen === undefined ? "a run that was stored without them" : `--search ${chosen}`
+  return chosen && `--search ${chosen}`
 }

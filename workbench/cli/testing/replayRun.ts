@@ -23,7 +23,7 @@ export const replayRun = Effect.fn("replayRun")(function* (
   if (shrink && plan.nodes.kind === "cluster") {
     return yield* cannotRun("tests of a cluster are not shrunk: see glomers replay")
   }
-  yield* remark(OfficialLimits.remarks([plan]))
+  yield* remark(OfficialLimits.remarksOnStored(plan))
   yield* prepareFolder(out)
   const output = { directory: out, keep: "all", shrink, original: run } as const
   // Runs of processes are not repeatable, so it may take several runs until one fails again.

@@ -23,8 +23,8 @@ export const summary = (
   const { again } = surroundings
   const plane = planeOf(report)
   // A run that fails needs no warning that it might have missed a limit too.
-  const unchecked = report.valid ? OfficialLimits.remarksOnRun(report).map((remark) => `Note: ${remark}.`) : []
-  const remarks = [...(report.remarks ?? []), ...unchecked]
+  const unchecked = report.valid ? OfficialLimits.remarksOnStored(TestReport.planOf(report)) : []
+  const remarks = [...(report.remarks ?? []), ...unchecked.map((remark) => `Note: ${remark}.`)]
   return {
     title: ReportTable.title(report),
     settings: [

@@ -53,6 +53,16 @@ describeProgram("the remark on limits that are not checked", (it) => {
     })
   )
 
+  it.effect("names the rule for a stored run that was shortened, which does not record its typed flags", () =>
+    Effect.gen(function* () {
+      const store = yield* temporaryDirectory
+      yield* run(`test 3d --rate 100 ${short} --out ${store}`.split(" "))
+      assert.deepStrictEqual(remarksIn(yield* run(["check", `${store}/latest`])), [
+        "3d are not checked, because the run was stored without them. With a shorter --time-limit, any flag of the load turns them off"
+      ])
+    })
+  )
+
   it.effect("is repeated by check, replay, the report and the list of serve", () =>
     Effect.gen(function* () {
       const store = yield* temporaryDirectory
