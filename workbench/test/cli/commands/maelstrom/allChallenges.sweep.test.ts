@@ -20,7 +20,10 @@ describeProgram("glomers maelstrom", (it) => {
         reports.map(({ challenge, valid }) => [challenge, valid]),
         challenges.map(({ id }) => [id, true])
       )
-      assert.deepStrictEqual([stderr, code], ["", 0])
+      assert.deepStrictEqual(
+        [stderr, code],
+        ["glomers: the limits of 3d and 3e are not checked with --node-count\n", 0]
+      )
     })
   )
 })
