@@ -61,17 +61,18 @@ const pathsOf = (commit: LostCommit, name: string, stored: unknown, isInLog: boo
     .map((path) => `${name}/${path}`)
 }
 
-/** What the name of a key or a field refers to. Another number names another log, unless the name suggests a shard. */
+/** What the name of a key or a field refers to. Another number names another log, except in a name like `shard_3`. */
 const ownerOf = (log: string, name: string): "the log" | "another log" | "a shard" | "unnamed" => {
   const [words, wordsOfLog] = [wordsOf(name), wordsOf(log)]
   if (words.some((word) => /^\d+$/.test(word) && !wordsOfLog.includes(word))) {
-    return /commit|shard|node/i.test(name) ? "a shard" : "another log"
+    return /^"?(commits|shard|node)[^\da-z]?\d+"?$/i.test(name) ? "a shard" : "another log"
   }
   return wordsOfLog.length > 0 && wordsOfLog.every((word) => words.includes(word)) ? "the log" : "unnamed"
 }
 
-/** Splits a name into words and numbers. A node such as `n1`, a version such as `v2`, and `5b` are words. */
-const wordsOf = (name: string): ReadonlyArray<string> => name.match(/(?:node|n|v)\d+|5[abc]\b|\d+|\p{L}+/gu) ?? []
+/** Splits a name into words and numbers. Prefixes such as `n1`, `shard0`, `v2` and `5b` are words. */
+const wordsOf = (name: string): ReadonlyArray<string> =>
+  name.match(/(?:group|node|shard|n|v)\d+|5[abc](?![a-z\d])|\d+|\p{L}+/gu) ?? []
 
 /** The parts of a value that may hold a commit, with their names. A long list of scalars holds records. */
 const partsOf = (value: object): ReadonlyArray<readonly [name: string, part: unknown]> => {

@@ -16,6 +16,8 @@ const forms: Readonly<Record<string, Form>> = {
   "a key that names a node too": (log, offsets) => [`n1/${log}`, offsets[log]],
   "a key with a version": (log, offsets) => [`v1/${log}`, offsets[log]],
   "a key that names the challenge": (log, offsets) => [`5b/commit/${log}`, offsets[log]],
+  "a key that begins with 5b_": (log, offsets) => [`5b_commit_${log}`, offsets[log]],
+  "a key that names a shard": (log, offsets) => [`shard0/commit/${log}`, offsets[log]],
   "a key that spells out a node": (log, offsets) => [`node1/${log}`, offsets[log]],
   "a key with a tuple": (log, offsets) => [`log_${log}`, [16, offsets[log]]],
   "a key with text": (log, offsets) => [log, `${offsets[log]}`],
@@ -106,8 +108,10 @@ describe.each(grid)("a lost commit of log $log in $name", ({ log, name, other })
 
 it.each([
   { what: "a key", form: (log, offsets) => [`record/${log}/1`, offsets[log]] },
-  { what: "a field", form: (log, offsets) => [`records/${log}`, { 1: offsets[log] }] }
-])("a lost commit of log 1 is not blamed on $what for offset 1 of another log", ({ form }) => {
+  { what: "a field", form: (log, offsets) => [`records/${log}`, { 1: offsets[log] }] },
+  { what: "a pair", form: (log, offsets) => [`node0/commitlog_${log}`, [[1, offsets[log]]]] },
+  { what: "a commit", form: (log, offsets) => [`commit_${log}`, { offset: offsets[log], node: "1" }] }
+])("a lost commit of log 1 is not blamed on $what of another log that has the number 1", ({ form }) => {
   assert.isUndefined(explainLoss(form, "1", fall("8")).cause)
 })
 

@@ -21,7 +21,7 @@ export const hasEsModules = Effect.fn("ExistingPackage.hasEsModules")(function* 
 
 const EsManifest = Schema.fromJsonString(Schema.Struct({ type: Schema.Literal("module") }))
 
-/** The files of a package whose format of modules depends on its `type`. */
+/** The files of a package whose format of modules may depend on its `type`. A script in `bin` needs no extension. */
 export const sources = Effect.fn("ExistingPackage.sources")(function* (
   folder: string
 ): Effect.fn.Return<ReadonlyArray<string>, PlatformError.PlatformError, FileSystem.FileSystem> {
