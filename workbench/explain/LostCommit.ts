@@ -65,10 +65,13 @@ const pathsOf = (commit: LostCommit, name: string, stored: unknown, isInLog: boo
 const ownerOf = (log: string, name: string): "the log" | "another log" | "a shard" | "unnamed" => {
   const [words, wordsOfLog] = [wordsOf(name), wordsOf(log)]
   if (words.some((word) => /^\d+$/.test(word) && !wordsOfLog.includes(word))) {
-    return /^"?(commits|shard|node)[^\da-z]?\d+"?$/i.test(name) ? "a shard" : "another log"
+    return namesOfShards.some((pattern) => pattern.test(name)) ? "a shard" : "another log"
   }
   return wordsOfLog.length > 0 && wordsOfLog.every((word) => words.includes(word)) ? "the log" : "unnamed"
 }
+
+/** A name like `commits_3`, and a name whose only number follows `shard` or `node`. A key's name has quotes. */
+const namesOfShards: ReadonlyArray<RegExp> = [/^"?commits[^\da-z]?\d+"?$/i, /^\D*(shard|node)[^\da-z]?\d+\D*$/i]
 
 /** Splits a name into words and numbers. Prefixes such as `n1`, `shard0`, `v2` and `5b` are words. */
 const wordsOf = (name: string): ReadonlyArray<string> =>

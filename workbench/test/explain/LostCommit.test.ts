@@ -26,6 +26,9 @@ const forms: Readonly<Record<string, Form>> = {
   "an object of a node": (_, offsets) => ["commits_n1", offsets],
   "an object of shard 0": (_, offsets) => ["commits_0", offsets],
   "an object of shard 1": (_, offsets) => ["shard_1", { offsets }],
+  "the object commit_shard_0": (_, offsets) => ["commit_shard_0", offsets],
+  "the object commits/shard/0": (_, offsets) => ["commits/shard/0", offsets],
+  "the object node-0-commits": (_, offsets) => ["node-0-commits", offsets],
   "an object with prefixes": (_, offsets) => ["state", Record.mapKeys(offsets, (log) => `commit_${log}`)],
   "an object with texts": (_, offsets) => ["commits", Record.map(offsets, String)],
   "a nested object": (_, offsets) => ["state", { offsets, next: Record.map(offsets, () => 30) }],
@@ -109,6 +112,8 @@ describe.each(grid)("a lost commit of log $log in $name", ({ log, name, other })
 it.each([
   { what: "a key", form: (log, offsets) => [`record/${log}/1`, offsets[log]] },
   { what: "a field", form: (log, offsets) => [`records/${log}`, { 1: offsets[log] }] },
+  { what: "a field in a shard", form: (log, offsets) => [`shard_0/records/${log}`, { 1: offsets[log] }] },
+  { what: "a field of a node", form: (log, offsets) => [`records/${log}/node_0`, { 1: offsets[log] }] },
   { what: "a pair", form: (log, offsets) => [`node0/commitlog_${log}`, [[1, offsets[log]]]] },
   { what: "a commit", form: (log, offsets) => [`commit_${log}`, { offset: offsets[log], node: "1" }] }
 ])("a lost commit of log 1 is not blamed on $what of another log that has the number 1", ({ form }) => {
