@@ -21,7 +21,9 @@ export interface Timeline {
  * events.
  *
  * Events happen in order, and to the millisecond, which is the resolution of timers. Events that are due within half a
- * millisecond use no timer; they all wait for the same turn of the scheduler.
+ * millisecond use no timer; they all wait for the same turn of the scheduler. That turn also runs the events that they
+ * schedule without a delay, within {@link chained}. An inbox schedules each delivery from the one before, and would
+ * otherwise deliver only one message per turn.
  */
 export const realTime: Effect.Effect<Timeline, never, Scope.Scope> = Effect.gen(function* () {
   const clock = yield* Clock.Clock
@@ -29,8 +31,28 @@ export const realTime: Effect.Effect<Timeline, never, Scope.Scope> = Effect.gen(
   const beganNanos = clock.monotonicTimeNanosUnsafe()
   const nowNanos = () => Number(clock.monotonicTimeNanosUnsafe() - beganNanos)
 
+  let isOpen = true
+  yield* Effect.addFinalizer(() => Effect.sync(() => (isOpen = false)))
+
+  // Events stay in this list until their turn ends, so a turn is pending or running whenever the list is not empty.
   const soon: Array<() => void> = []
-  const runSoon = Effect.map(Effect.yieldNow, () => soon.splice(0).forEach((event) => event()))
+  const runSoon: Effect.Effect<void> = Effect.map(Effect.yieldNow, () => {
+    const waiting = soon.length
+    const endNanos = nowNanos() + chained.maxNanos
+    const isInTurn = (index: number): boolean =>
+      isOpen && (index < waiting || (index < waiting + chained.maxEvents && nowNanos() < endNanos))
+    let next = 0
+    try {
+      while (next < soon.length && isInTurn(next)) {
+        soon[next++]!()
+      }
+    } finally {
+      soon.splice(0, next)
+      if (soon.length > 0) {
+        run(runSoon)
+      }
+    }
+  })
 
   // Each event has a timer, but timers fire in no particular order. So any timer runs the earliest event.
   const later = EventQueue.make()
@@ -51,6 +73,9 @@ export const realTime: Effect.Effect<Timeline, never, Scope.Scope> = Effect.gen(
 
 const nanosPerMilli = 1_000_000
 const halfMilliNanos = 500_000
+
+/** The bounds on the events that join a running turn. They keep a flood from starving timers, pipes and signals. */
+const chained = { maxEvents: 1000, maxNanos: 20 * nanosPerMilli } as const
 
 /** The monotonic time of the current `Clock` in nanoseconds, for loops that compute the time of their next event. */
 export const nowNanos: Effect.Effect<number> = Effect.clockWith((clock) => Effect.succeed(nowOf(clock)))

@@ -1,9 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit, Scope } from "effect"
+import { Clock, Effect, Exit, Random, Scope } from "effect"
 import { TestClock } from "effect/testing"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import * as Network from "../../../world/network/Network.ts"
 import { realTime } from "../../../world/time/Timeline.ts"
 
 const millis = 1_000_000
+
+/** Waits for one turn of Node's event loop. */
+const nextTurn = Effect.callback((resume) => void setImmediate(() => resume(Effect.void)))
 
 describe("RealTime", () => {
   it.effect("starts at 0, regardless of the clock", () =>
@@ -84,6 +89,116 @@ describe("RealTime", () => {
       time.after(0, next)
       yield* Effect.repeat(Effect.yieldNow, { times: 5000 })
       assert.strictEqual(happened, 1000)
+    })
+  )
+
+  it.effect.each([0, 1, 2])("runs all later events if event %i of a turn throws", (throwing) =>
+    Effect.gen(function* () {
+      const time = yield* realTime
+      const happened = []
+      for (const index of [0, 1, 2]) {
+        time.after(0, () => {
+          happened.push(index)
+          time.after(0, () => happened.push(index + 3))
+          if (index === throwing) {
+            throw new Error("planted")
+          }
+        })
+      }
+      yield* Effect.repeat(Effect.yieldNow, { times: 5 })
+      time.after(0, () => happened.push(6))
+      yield* Effect.repeat(Effect.yieldNow, { times: 5 })
+      assert.deepStrictEqual(happened, [0, 1, 2, 3, 4, 5, 6])
+    })
+  )
+
+  it.effect("runs no more events after an event has closed its scope", () =>
+    Effect.gen(function* () {
+      const scope = yield* Scope.make()
+      const time = yield* Scope.provide(realTime, scope)
+      const happened = []
+      time.after(0, () => {
+        happened.push("closing")
+        time.after(0, () => happened.push("chained"))
+        Effect.runFork(Scope.close(scope, Exit.void))
+      })
+      time.after(0, () => happened.push("waiting"))
+      yield* Effect.repeat(Effect.yieldNow, { times: 5 })
+      assert.deepStrictEqual(happened, ["closing"])
+    })
+  )
+
+  it.effect.each([
+    { successors: 1, eventMillis: 0, perTurn: [1001, 1001] },
+    { successors: 2, eventMillis: 0, perTurn: [1001, 2002] },
+    { successors: 1, eventMillis: 5, perTurn: [4, 4] },
+    { successors: 2, eventMillis: 50, perTurn: [1, 2] }
+  ])(
+    "ends its turn in a flood of events that take $eventMillis ms and schedule $successors more",
+    ({ eventMillis, perTurn, successors }) =>
+      Effect.gen(function* () {
+        let happened = 0
+        const clock = {
+          ...(yield* Clock.Clock),
+          monotonicTimeNanosUnsafe: () => BigInt(happened * eventMillis * millis)
+        }
+        const time = yield* Effect.provideService(realTime, Clock.Clock, clock)
+        const event = () => ++happened < 100_000 && Array.from({ length: successors }, () => time.after(0, event))
+        time.after(0, event)
+        for (const expected of perTurn) {
+          const before = happened
+          yield* nextTurn
+          assert.strictEqual(happened - before, expected)
+        }
+      })
+  )
+})
+
+/** A network in real time with a hub, to which two nodes have sent the numbers from 0 in turn. */
+const hubWith = Effect.fnUntraced(function* (count, latency, receive) {
+  const [hub, even, odd] = ["n0", "n1", "n2"].map((name) => NodeId.make(name))
+  const network = Network.make(yield* realTime, yield* Random.Random, { latency, latencyDistribution: "constant" })
+  network.attach(hub, ({ body }) => receive(body.number))
+  const sent = Array.from({ length: count }, (_, number) => number)
+  for (const number of sent) {
+    network.send({ src: number % 2 === 0 ? even : odd, dest: hub, body: { type: "number", number } })
+  }
+  return { sent, cutOdd: () => network.drop(odd, hub) }
+})
+
+describe("an inbox in real time", () => {
+  it.effect.each([2, 100, 1000])("delivers %i due messages in one turn, in their order", (count) =>
+    Effect.gen(function* () {
+      const received = []
+      const { sent } = yield* hubWith(count, 0, (number) => received.push(number))
+      yield* nextTurn
+      assert.deepStrictEqual(received, sent)
+    })
+  )
+
+  it.effect("waits until its messages are due, and drops those of a link that was cut meanwhile", () =>
+    Effect.gen(function* () {
+      const received = []
+      const { cutOdd, sent } = yield* hubWith(200, 100, (number) => received.push(number))
+      yield* nextTurn
+      yield* TestClock.adjust("99 millis")
+      assert.isEmpty(received)
+      cutOdd()
+      yield* TestClock.adjust("1 millis")
+      yield* nextTurn
+      assert.deepStrictEqual(
+        received,
+        sent.filter((number) => number % 2 === 0)
+      )
+    })
+  )
+
+  it.effect("delivers the later messages if its receiver throws", () =>
+    Effect.gen(function* () {
+      const received = []
+      yield* hubWith(3, 0, (number) => (number === 1 ? assert.fail("planted") : received.push(number)))
+      yield* Effect.repeat(nextTurn, { times: 5 })
+      assert.deepStrictEqual(received, [0, 2])
     })
   )
 })
