@@ -11,8 +11,10 @@ import { type CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import type { TestPlan } from "../../plan/TestPlan.ts"
 
 /** Whether work of about this many bytes may exhaust the main thread's heap, even if it needs four times that. */
-export const mayRunOut = (bytes: number): boolean =>
-  isMainThread && 4 * (programBytes + bytes) > getHeapStatistics().heap_size_limit - youngBytes
+export const mayRunOut = (bytes: number): boolean => isMainThread && 4 * (programBytes + bytes) > limitBytes()
+
+/** How much long-lived data fits into the heap of a thread. */
+export const limitBytes = (): number => getHeapStatistics().heap_size_limit - youngBytes
 
 /** The heap that the code of glomers takes. */
 const programBytes = 16 * 2 ** 20
@@ -24,7 +26,8 @@ const youngBytes = 192 * 2 ** 20
 export const mayRunOutIn = ({ options: { nodeCount, rate, timeLimit } }: TestPlan): boolean =>
   mayRunOut(Duration.toSeconds(timeLimit) * (rate * (3000 + 500 * nodeCount) + 1000 * nodeCount ** 2))
 
-const remedy = "the JavaScript heap ran out: give Node a larger heap with NODE_OPTIONS=--max-old-space-size=<MiB>"
+export const remedy =
+  "the JavaScript heap ran out: give Node a larger heap with NODE_OPTIONS=--max-old-space-size=<MiB>"
 
 export const ranOut: CannotRun = cannotRun(remedy)
 

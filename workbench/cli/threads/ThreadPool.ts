@@ -34,7 +34,7 @@ import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import { Bounds, Explored } from "../../search/explorePlan.ts"
 import { TriedFuture } from "../../search/tryFuture.ts"
 import { Failure } from "../../search/TurningPoint.ts"
-import { Seeds, size as sizeOf } from "../../plan/SeedSet.ts"
+import { Seeds } from "../../plan/SeedSet.ts"
 import { Counted } from "../../search/Tally.ts"
 import * as Heap from "../process/Heap.ts"
 
@@ -85,25 +85,21 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
 ): Effect.fn.Return<ThreadPool, never, Scope.Scope> {
   const threads = yield* Pool.make({ acquire: start, size })
 
-  /**
-   * Makes a call that carries out `runs` runs of a plan. An interruption ends the thread at once, unless the call
-   * `cleansUp` at that moment.
-   */
+  /** Makes a call for a plan. An interruption ends the thread at once, unless the call `cleansUp` at that moment. */
   const call = <A, E>(
     plan: TestPlan,
-    runs: number,
     make: (client: Thread["client"]) => Effect.Effect<A, E | RpcClientError>,
     cleansUp: () => boolean = () => false
   ): Effect.Effect<A, Exclude<E, RpcClientError> | CannotRun | RunFailed> =>
     Effect.gen(function* () {
       const thread = yield* Pool.get(threads)
+      const ended = Effect.andThen(thread.terminate, Pool.invalidate(threads, thread))
       const result = Effect.catchIf(make(thread.client), isClientError, (error) =>
-        thread.isOutOfMemory() ? Effect.fail(outOfMemory(plan, thread)) : Effect.die(error)
+        thread.isOutOfMemory() ? Effect.andThen(ended, Effect.fail(outOfMemory(plan, thread))) : Effect.die(error)
       )
       if (plan.nodes.kind === "process") {
         return yield* result
       }
-      const ended = Effect.andThen(thread.terminate, Pool.invalidate(threads, thread))
       const untilEnd = Effect.onInterrupt(result, () => (cleansUp() ? Effect.void : ended))
       if (plan.nodes.kind === "layer") {
         return yield* untilEnd
@@ -112,8 +108,9 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
         untilEnd,
         Effect.mapError(stuck(thread), (failed) => RunFailed.because(plan, failed, true))
       )
-      thread.starts += runs * plan.options.nodeCount
-      yield* thread.starts > maxStarts ? Pool.invalidate(threads, thread) : Effect.void
+      if (yield* needsReplacing(thread)) {
+        yield* Pool.invalidate(threads, thread)
+      }
       return value
     }).pipe(Effect.scoped)
 
@@ -121,20 +118,19 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
     size,
     run: (plan, output, progress) =>
       progress === undefined
-        ? call(plan, 1, ({ run }) => run({ plan, output }))
+        ? call(plan, ({ run }) => run({ plan, output }))
         : call(
             plan,
-            1,
             ({ follow }) => resultOf(follow({ plan, output }), isReport, progress),
             // A run that is being shrunk is stored when it is interrupted.
             () => SubscriptionRef.getUnsafe(progress).smallest !== undefined
           ),
-    count: (plan, seeds) => orCannotRun(call(plan, sizeOf([seeds]), ({ count }) => count({ plan, seeds }))),
+    count: (plan, seeds) => orCannotRun(call(plan, ({ count }) => count({ plan, seeds }))),
     explore: (plan, bounds, progress) =>
-      orCannotRun(call(plan, 1, ({ explore }) => resultOf(explore({ plan, bounds }), isExplored, progress))),
+      orCannotRun(call(plan, ({ explore }) => resultOf(explore({ plan, bounds }), isExplored, progress))),
     future: (plan, failure, future) =>
-      orCannotRun(call(plan, 1, (client) => client.future({ plan, failure, ...(future && { future }) }))),
-    silence: (plan) => orCannotRun(call(plan, 1, ({ silence }) => silence({ plan }))),
+      orCannotRun(call(plan, (client) => client.future({ plan, failure, ...(future && { future }) }))),
+    silence: (plan) => orCannotRun(call(plan, ({ silence }) => silence({ plan }))),
     page: (folder, name) =>
       Effect.flatMap(Pool.get(threads), ({ client, isOutOfMemory }) =>
         Effect.catchIf(client.page({ folder, name }), isClientError, (error) =>
@@ -146,7 +142,7 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
 
 /** Blames the node that was computing when the heap ran out, or else the size of the run. */
 const outOfMemory = (plan: TestPlan, thread: Pick<Watched, "watched">): CannotRun | RunFailed =>
-  thread.watched[0]! > 0 ? RunFailed.because(plan, tooLarge(thread)) : Heap.ranOutInRun
+  thread.watched[0]! > 0 ? RunFailed.because(plan, exhaustedHeap(thread)) : Heap.ranOutInRun
 
 const isClientError = Predicate.isTagged("RpcClientError") as (error: unknown) => error is RpcClientError
 
@@ -171,10 +167,14 @@ const resultOf = <P, A extends object, E>(
   )
 
 /**
- * How many nodes in JavaScript a thread may start, with some 0.2 MB each: Node does not free the realm of a module that
- * is no longer used (https://github.com/nodejs/node/issues/59118).
+ * Whether earlier runs have left much memory behind, or the thread no longer answers. No collection frees a node that
+ * has attached itself to an object which all realms share, so only a new thread helps.
  */
-const maxStarts = 500
+const needsReplacing = (thread: Watched): Effect.Effect<boolean> =>
+  thread.usage.pipe(
+    Effect.map(({ external, heap, heapLimit }) => heap + external > maxBytes / 2 || heap > heapLimit / 3),
+    Effect.timeoutOrElse({ duration: "5 seconds", orElse: () => Effect.succeed(true) })
+  )
 
 /** The flags for nodes in JavaScript, see `JavaScript.flags`, without Node's warnings about them. */
 const flags = [
@@ -235,7 +235,9 @@ export const continueOnThread = Effect.fnUntraced(function* ({
       // The exit that follows an error has code 1, which would mean an invalid run.
       worker.removeAllListeners("exit")
       resume(
-        isOutOfMemory(error) ? Effect.fail(watched[0]! > 0 ? tooLarge({ watched }) : Heap.ranOut) : Effect.die(error)
+        isOutOfMemory(error)
+          ? Effect.fail(watched[0]! > 0 ? exhaustedHeap({ watched }) : Heap.ranOut)
+          : Effect.die(error)
       )
     })
     worker.on("exit", async (code) => {
@@ -298,7 +300,7 @@ const start = Effect.gen(function* () {
   const terminate = Effect.promise(() => Promise.all(workers.map((worker) => worker.terminate())))
 
   const usage = usageOf(() => workers[0]!)
-  return { client, terminate, watched, usage, isOutOfMemory: () => ranOutOfMemory, starts: 0 }
+  return { client, terminate, watched, usage, isOutOfMemory: () => ranOutOfMemory }
 })
 
 const isOutOfMemory = (error: NodeJS.ErrnoException): boolean => error.code === "ERR_WORKER_OUT_OF_MEMORY"
@@ -311,6 +313,7 @@ const usageOf = (workerOf: () => WorkerThreads.Worker) =>
     const cpu = await worker.cpuUsage?.()
     return {
       heap: memory?.used_heap_size ?? 0,
+      heapLimit: memory?.heap_size_limit ?? Infinity,
       external: memory?.external_memory ?? 0,
       // Node before 24.6 only reports real time.
       cpuMillis: cpu === undefined ? performance.now() : (cpu.user + cpu.system) / 1000
@@ -333,7 +336,7 @@ const stuck = (thread: Watched): Effect.Effect<never, NodeFailed> =>
       yield* Effect.sleep("200 millis")
       const { cpuMillis, external, heap } = yield* thread.usage
       const isSame = node! > 0 && watched[0] === node && watched[1] === begun
-      // The heap also holds garbage from earlier runs, but that is collected while a node computes for long.
+      // The heap also holds the history and some garbage, so it only counts while one node computes for long.
       if (watched[0]! > 0 && external + (isSame ? heap : 0) > maxBytes) {
         return yield* tooLarge(thread)
       }
@@ -355,6 +358,10 @@ const tooLarge = (thread: Pick<Watched, "watched">): NodeFailed =>
     thread,
     `was computing when all nodes together used more than ${maxBytes / 2 ** 20} MiB of memory, expected them to use less`
   )
+
+/** A larger heap only helps if this one is smaller than the memory that nodes may use. */
+const exhaustedHeap = (thread: Pick<Watched, "watched">): NodeFailed =>
+  Heap.limitBytes() < maxBytes ? failure(thread, `was computing when ${Heap.remedy}`) : tooLarge(thread)
 
 /** The failure of the node that is computing. */
 const failure = ({ watched }: Pick<Watched, "watched">, text: string): NodeFailed =>
