@@ -1,8 +1,8 @@
 /** Remarks on a setting that may have caused a failure, although the node is right. */
 import { Duration } from "effect"
-import { find } from "../../src/challenges/registry.ts"
+import { challenges, find } from "../../src/challenges/registry.ts"
 import { figures, type LimitResult } from "../run/Figures.ts"
-import { strictDefaults } from "../run/TestOptions.ts"
+import { defaults, strictDefaults } from "../run/TestOptions.ts"
 import type { TestResult } from "../run/TestResult.ts"
 import { isShortened } from "./OfficialLimits.ts"
 import type { TestPlan } from "./TestPlan.ts"
@@ -16,7 +16,8 @@ interface Judgement {
 /** The remarks on the settings of a plan, given the judgement of its run. */
 export const remarks = (plan: TestPlan, judgement: Judgement): ReadonlyArray<string> => [
   ...addedLatency(plan, judgement),
-  ...shortRun(plan.challenge, Duration.toSeconds(plan.options.timeLimit), judgement.result.limits)
+  ...shortRun(plan.challenge, Duration.toSeconds(plan.options.timeLimit), judgement.result.limits),
+  ...longRecovery(plan, judgement.result.limits)
 ]
 
 /** Names the time limit if a shortened run of a challenge has missed the limit of messages. */
@@ -26,8 +27,7 @@ export const shortRun = (
   limits: ReadonlyArray<LimitResult>
 ): ReadonlyArray<string> => {
   const challenge = find(id ?? "")
-  const messages = limits.find((limit) => limit.id === "serverMessagesPerOperation")
-  return challenge !== undefined && isShortened(challenge, seconds) && messages?.measured !== undefined && !messages.ok
+  return challenge !== undefined && isShortened(challenge, seconds) && hasTooManyMessages(limits)
     ? [
         `--time-limit ${seconds} is shorter than the official ${challenge.flags.timeLimit} s, ` +
           "and a short run overstates messages that are sent on a timer."
@@ -35,18 +35,38 @@ export const shortRun = (
     : []
 }
 
-/** Names the latency of `--strict` if a reply came too late. A node in a deadlock sends no reply at all. */
-const addedLatency = (
-  { options, strict, workload }: TestPlan,
-  { hasLateReply, result }: Judgement
-): ReadonlyArray<string> => {
-  if (!strict || result.valid || !hasLateReply) {
-    return []
-  }
-  const millis = Duration.toMillis(strictDefaults(options.nodeCount, false).latency!)
-  // Messages with priorities have no latencies, and only messages between servers get them.
-  const isAdded = Duration.toMillis(options.latency) === millis && options.changePoints === undefined
-  return isAdded && (figures(workload, result.results).serverMessagesPerOperation ?? 0) > 0
-    ? [`--strict adds ${millis} ms of latency, so a long series of calls can time out (--latency 0 adds none).`]
+/** Names the time for recovery if it is longer than Maelstrom's, and the run has missed the limit of messages. */
+const longRecovery = ({ options }: TestPlan, limits: ReadonlyArray<LimitResult>): ReadonlyArray<string> => {
+  const [seconds, official] = [Duration.toSeconds(options.recovery), Duration.toSeconds(defaults.recovery)]
+  return seconds > official && hasTooManyMessages(limits)
+    ? [
+        `--recovery ${seconds} is longer than the official ${official} s, ` +
+          "and a long recovery overstates messages that are sent on a timer."
+      ]
     : []
 }
+
+const hasTooManyMessages = (limits: ReadonlyArray<LimitResult>): boolean =>
+  limits.some(({ id, measured, ok }) => id === "serverMessagesPerOperation" && measured !== undefined && !ok)
+
+/** Names a latency other than the official one if a reply came too late. A node in a deadlock sends no reply at all. */
+const addedLatency = (plan: TestPlan, { hasLateReply, result }: Judgement): ReadonlyArray<string> => {
+  const { options, strict, workload } = plan
+  const millis = Duration.toMillis(options.latency)
+  if (result.valid || !hasLateReply || millis === 0 || isOfficialLatency(plan, millis)) {
+    return []
+  }
+  // Messages with priorities have no latencies, and only messages between servers get them.
+  if (options.changePoints !== undefined || (figures(workload, result.results).serverMessagesPerOperation ?? 0) === 0) {
+    return []
+  }
+  return strict && millis === Duration.toMillis(strictDefaults(options.nodeCount, false).latency!)
+    ? [`--strict adds ${millis} ms of latency, so a long series of calls can time out (--latency 0 adds none).`]
+    : [`--latency ${millis} is not the official latency, and a long series of calls can time out under it.`]
+}
+
+/** Whether the plan's challenge has this latency. If the plan names none, any challenge of its workload counts. */
+const isOfficialLatency = ({ challenge, workload }: TestPlan, millis: number): boolean =>
+  challenges.some(
+    (each) => (challenge === null ? each.workload === workload : each.id === challenge) && each.flags.latency === millis
+  )
