@@ -25,6 +25,8 @@ export interface Language {
   readonly withRaceDetector?: { readonly build: string; readonly bin: string }
   /** The file with the handlers to fill in. */
   readonly handlers: string
+  /** A further item for the list that ends the project's README. */
+  readonly advice?: string
   /** The expression for a reply without fields, or with one. */
   readonly reply: (field?: readonly [name: string, value: Initial]) => string
   /** The call that the template answers and the field of its reply. Default: `sample` and `result`. */
@@ -45,6 +47,9 @@ export const languages = {
     bin: "./main.ts",
     bundled: { build: "node bundle.mjs", bin: "bundle/main.mjs" },
     handlers: "node.ts",
+    advice:
+      "Node runs the files as they are, so imports of your files end in `.ts`, " +
+      "and types need `import type`, which `npm run typecheck` checks.",
     reply: (field) =>
       // The only call that every node answers.
       field === undefined ? "{}" : field[0] === Echo.echo.type ? "request" : `{ ${field[0]}: ${json[field[1]]} }`,

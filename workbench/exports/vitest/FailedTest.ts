@@ -143,7 +143,10 @@ export const Directory = Context.Reference<string>("glomers/vitest/FailedTest/Di
   defaultValue: () => "store"
 })
 
-/** Stores a test as `glomers test` does. Returns the path of its page, or of its folder if the page was not built. */
+/**
+ * Stores a test as `glomers test` does. Returns the folder of the nodes' `logs`, and the path of its `page`, which is
+ * the test's folder if the page was not built.
+ */
 export const store = Effect.fn("FailedTest.store")(function* (
   record: TestRecord,
   { kind, options, results, seed, ...summary }: Summary
@@ -156,5 +159,5 @@ export const store = Effect.fn("FailedTest.store")(function* (
     { ...summary, settings: [{ name: "Test", text: summary.title }], files: RunFolder.fileNames(record) },
     { ...record, ...options }
   )
-  return hasPage ? path.join(folder, PageData.fileName) : folder
+  return { page: hasPage ? path.join(folder, PageData.fileName) : folder, logs: yield* RunFolder.nodeLogs(folder) }
 }, Effect.provide(NodeServices.layer))

@@ -93,7 +93,7 @@ const project = Effect.fnUntraced(function* (id: string, files: Record<string, s
   for (const name of ["src", "workbench"]) {
     yield* fileSystem.symlink(`${root}/${name}`, `${folder}/node_modules/glomers/${name}`)
   }
-  for (const name of ["effect", "@effect", "vitest"]) {
+  for (const name of ["effect", "@effect", "@types", "vitest"]) {
     yield* fileSystem.symlink(`${root}/node_modules/${name}`, `${folder}/node_modules/${name}`)
   }
   for (const [name, text] of Object.entries({ ...files, "node_modules/glomers/package.json": manifest })) {
@@ -166,6 +166,44 @@ layer(NodeServices.layer, { excludeTestServices: true })("the test of a new proj
       const output = yield* npmTest(yield* project(id, { "node.ts": node }))
       assert.match(output, /Tests +1 passed \(1\)/)
       assert.notInclude(output, "Warning")
+    })
+  )
+
+  it.effect.each([
+    { handler: 'Effect.sync(() => console.log("written"))', isNamed: true },
+    { handler: 'Effect.log("written")', isNamed: true },
+    { handler: "Effect.void", isNamed: false }
+  ])("names the nodes' output in a failure only if there is some: $handler", ({ handler, isNamed }) =>
+    Effect.gen(function* () {
+      const node = `
+        import { Effect } from "effect"
+        import { Echo } from "glomers/protocol"
+        export const layer = Echo.toLayer({ echo: () => Effect.as(${handler}, { echo: "wrong" }) })`
+      const folder = yield* project("1", { "node.ts": node })
+      const output = yield* npmTest(folder)
+      assert.include(output, " is not valid\n")
+      const logs = /^The nodes' output: (.*)/m.exec(output)?.[1]
+      assert.strictEqual(logs !== undefined, isNamed, output)
+      if (logs !== undefined) {
+        assert.include(readFileSync((yield* Path.Path).resolve(folder, logs, "n0.log"), "utf8"), "written")
+      }
+    })
+  )
+
+  it.effect.each([
+    { keyword: "import", says: /error TS1484: 'Entry' is a type/ },
+    { keyword: "import type", says: /^$/ }
+  ])("has a type check that agrees with Node on $keyword of an interface", ({ keyword, says }) =>
+    Effect.gen(function* () {
+      const folder = yield* project("1", {
+        "entry.ts": "export interface Entry { offset: number }",
+        "helper.ts": `${keyword} { Entry } from "./entry.ts"; export const entries: Array<Entry> = []`,
+        "helper.json": '{ "extends": "./tsconfig.json", "files": ["helper.ts"] }'
+      })
+      const checked = yield* ending({}, folder, `${root}/node_modules/.bin/tsc`, "--project", "helper.json")
+      const ran = yield* ending({}, folder, process.execPath, "helper.ts")
+      assert.match(checked.output, says)
+      assert.strictEqual(checked.code === 0, ran.code === 0)
     })
   )
 
