@@ -31,6 +31,26 @@ describe("Process", () => {
     })
   )
 
+  it.live("exchanges no more messages with a node that waits for its turn to end", () =>
+    Effect.gen(function* () {
+      const message = `{"src":"n0","dest":"n0","body":{"type":"late"}}`
+      const script = `
+        process.on("SIGCONT", () => (console.log('${message}'), console.error("sent")))
+        process.stdin.on("data", () => console.error("got"))
+        console.error("ready")`
+      const { host, init, network } = yield* make("echo.mjs", "", { args: ["-e", script] })
+      const scope = yield* Scope.make()
+      const node = yield* Scope.provide(host.start(n0), scope)
+      yield* logged(node, /(ready)/)
+      // This finalizer runs before the node's own, as that of another node does.
+      const exchange = [node.resume, logged(node, /(sent)/), Effect.ignore(Effect.timeout(init(n0), "200 millis"))]
+      yield* Scope.addFinalizer(scope, Effect.all(exchange))
+      yield* Scope.close(scope, Exit.void)
+      assert.notInclude(yield* node.log, "got")
+      assert.notInclude(JSON.stringify(network.journal), '"late"')
+    })
+  )
+
   it.live("suspends a node while it is paused", () =>
     Effect.gen(function* () {
       const { host, connect, init } = yield* make("echo.mjs")
