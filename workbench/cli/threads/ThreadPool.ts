@@ -166,14 +166,11 @@ const resultOf = <P, A extends object, E>(
     Effect.map(Option.getOrThrow)
   )
 
-/**
- * Whether earlier runs have left much memory behind, or the thread no longer answers. No collection frees a node that
- * has attached itself to an object which all realms share, so only a new thread helps.
- */
-const needsReplacing = (thread: Watched): Effect.Effect<boolean> =>
-  thread.usage.pipe(
-    Effect.map(({ external, heap, heapLimit }) => heap + external > maxBytes / 2 || heap > heapLimit / 3),
-    Effect.timeoutOrElse({ duration: "5 seconds", orElse: () => Effect.succeed(true) })
+/** Whether earlier runs have left memory that only the end of the thread frees, or the thread no longer answers. */
+const needsReplacing = ({ client }: Thread): Effect.Effect<boolean> =>
+  client.hasLeaked().pipe(
+    Effect.timeout("10 seconds"),
+    Effect.orElseSucceed(() => true)
   )
 
 /** The flags for nodes in JavaScript, see `JavaScript.flags`, without Node's warnings about them. */
@@ -313,7 +310,6 @@ const usageOf = (workerOf: () => WorkerThreads.Worker) =>
     const cpu = await worker.cpuUsage?.()
     return {
       heap: memory?.used_heap_size ?? 0,
-      heapLimit: memory?.heap_size_limit ?? Infinity,
       external: memory?.external_memory ?? 0,
       // Node before 24.6 only reports real time.
       cpuMillis: cpu === undefined ? performance.now() : (cpu.user + cpu.system) / 1000
@@ -405,5 +401,8 @@ const Page = Rpc.make("page", {
   success: Schema.OptionFromNullOr(Schema.String)
 })
 
+/** See `Garbage.hasLeaked`. */
+const HasLeaked = Rpc.make("hasLeaked", { success: Schema.Boolean })
+
 /** The calls that a worker thread answers, one at a time. */
-export class TestRpcs extends RpcGroup.make(Run, Follow, Count, Explore, TryFuture, Silence, Page) {}
+export class TestRpcs extends RpcGroup.make(Run, Follow, Count, Explore, TryFuture, Silence, Page, HasLeaked) {}

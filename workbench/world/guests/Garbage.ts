@@ -6,32 +6,65 @@
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
+import { isAnyComputing } from "./Guest.ts"
+import { maxBytes } from "./Limits.ts"
 
 /** Collects the garbage of this thread if its memory has grown much. This is synchronous, so it reorders no events. */
-export const collectIfGrown = (): void => {
+export const beforeStart = (): void => {
   aliveBytes = Math.min(aliveBytes, usedBytes())
-  if (hasGrown()) {
-    // This kind of collection cancels the optimisations, but does not wait for one that is running.
-    for (let attempt = 0; attempt < maxAttempts && hasGrown(); attempt++) {
-      collector()?.({ type: "major", execution: "sync", flavor: "last-resort" })
-    }
-    aliveBytes = usedBytes()
+  // The time of a collection must not count against another guest.
+  if (hasNodeEnded && !isAnyComputing()) {
+    hasNodeEnded = false
+    collectWhile(hasGrown)
   }
 }
 
-const maxAttempts = 4
-const maxGarbageBytes = 256 * 2 ** 20
+/** Notes that a node has become garbage. Without that, the memory grows only by nodes that are alive. */
+export const afterEnd = (): void => {
+  hasNodeEnded = true
+}
+
+/**
+ * Between runs: whether this thread keeps much memory even after a collection. No collection frees a node that has
+ * attached itself to an object which all realms share.
+ */
+export const hasLeaked = (): boolean => {
+  collectWhile(isCrowded)
+  return isCrowded()
+}
+
+let hasNodeEnded = false
 
 /** The least memory that this thread has been seen to use since the last forced collection. */
 let aliveBytes = Infinity
 
+const maxGarbageBytes = 256 * 2 ** 20
+
 const hasGrown = (): boolean =>
   usedBytes() - aliveBytes > Math.min(maxGarbageBytes, getHeapStatistics().heap_size_limit / 8)
+
+const isCrowded = (): boolean => {
+  const statistics = getHeapStatistics()
+  return usedBytes() > maxBytes / 2 || statistics.used_heap_size > statistics.heap_size_limit / 3
+}
 
 const usedBytes = (): number => {
   const statistics = getHeapStatistics()
   return statistics.used_heap_size + statistics.external_memory
 }
+
+/** This kind of collection cancels the optimisations, but does not wait for a running one, and so may need repeating. */
+const collectWhile = (isNeeded: () => boolean): void => {
+  let attempts = 0
+  for (; attempts < maxAttempts && isNeeded(); attempts++) {
+    collector()?.({ type: "major", execution: "sync", flavor: "last-resort" })
+  }
+  if (attempts > 0) {
+    aliveBytes = usedBytes()
+  }
+}
+
+const maxAttempts = 4
 
 let gc: NodeJS.GCFunction | undefined = globalThis.gc
 

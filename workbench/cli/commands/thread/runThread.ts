@@ -2,6 +2,7 @@
 import * as NodeWorkerRunner from "@effect/platform-node/NodeWorkerRunner"
 import { Effect, Stream, SubscriptionRef } from "effect"
 import { RpcServer } from "effect/rpc"
+import * as Garbage from "../../../world/guests/Garbage.ts"
 import * as Guest from "../../../world/guests/Guest.ts"
 import { notStarted } from "../../../run/TestProgram.ts"
 import { CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
@@ -23,7 +24,8 @@ const handlers = TestRpcs.toLayer({
   silence: ({ plan }) => withPrograms({})(silenceOf(plan)),
   explore: ({ bounds, plan }) => following(0, (progress) => withPrograms({})(explorePlan(plan, bounds, progress))),
   page: ({ folder, name }) =>
-    Effect.flatMap(StoredRun.open(folder), (run) => RunPage.make(run, name)).pipe(Effect.mapError(CannotRun.because))
+    Effect.flatMap(StoredRun.open(folder), (run) => RunPage.make(run, name)).pipe(Effect.mapError(CannotRun.because)),
+  hasLeaked: () => Effect.sync(Garbage.hasLeaked)
 })
 
 /** Streams the progress of an effect, followed by its result. */

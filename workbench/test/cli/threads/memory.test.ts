@@ -41,6 +41,18 @@ describeProgram("the memory of simulated nodes in JavaScript", (it) => {
     })
   )
 
+  it.effect("costs no new thread if a collection frees it", () =>
+    Effect.gen(function* () {
+      // All realms of a thread share `URL`, so the nodes can count their starts there.
+      const counting = `
+        globalThis.held = new Uint8Array(1200 * 2 ** 20)
+        if ((URL.starts = (URL.starts ?? 0) + 1) === 3) throw new Error("the third start on this thread")`
+      const seeds = 2 * navigator.hardwareConcurrency + 1
+      const { stderr, stdout } = yield* runWith(counting, `test 1 --seeds 1..${seeds}`, 4096)
+      assert.include(stdout + stderr, "the third start on this thread")
+    })
+  )
+
   const endless = `const all = []; for (;;) all.push(${arrayOf(10)})`
 
   it.effect.each(["test 1", "test 1 --seeds 1..6", "sweep 1 --seeds 1..6"])(
