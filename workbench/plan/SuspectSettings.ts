@@ -6,6 +6,7 @@ import { defaults, strictDefaults } from "../run/TestOptions.ts"
 import type { TestResult } from "../run/TestResult.ts"
 import { isShortened } from "./OfficialLimits.ts"
 import type { TestPlan } from "./TestPlan.ts"
+import * as Variants from "./Variants.ts"
 
 /** The result of a run, and whether a node that seemed silent replied too late, although no fault delayed it. */
 interface Judgement {
@@ -60,8 +61,12 @@ const addedLatency = (plan: TestPlan, { hasLateReply, result }: Judgement): Read
   if (options.changePoints !== undefined || (figures(workload, result.results).serverMessagesPerOperation ?? 0) === 0) {
     return []
   }
-  return strict && millis === Duration.toMillis(strictDefaults(options.nodeCount, false).latency!)
-    ? [`--strict adds ${millis} ms of latency, so a long series of calls can time out (--latency 0 adds none).`]
+  if (strict && millis === Duration.toMillis(strictDefaults(options.nodeCount, false).latency!)) {
+    return [`--strict adds ${millis} ms of latency, so a long series of calls can time out (--latency 0 adds none).`]
+  }
+  // A plan does not record whether the user has typed its latency, or a search has chosen a harmless one.
+  return Variants.canHave(plan)
+    ? []
     : [`--latency ${millis} is not the official latency, and a long series of calls can time out under it.`]
 }
 

@@ -13,11 +13,11 @@ import * as TestRequest from "./TestRequest.ts"
 
 /** Whether the seeds of a plan get variants. A guided search chooses its own faults. */
 export const areWanted = ({ isSearch, search = Option.none() }: TestRequest.Request, plan: TestPlan): boolean =>
-  isSearch === true &&
-  plan.strict &&
-  (workloads[plan.workload] as AnyWorkload).needsLeader === true &&
-  plan.nodes.kind === "guest" &&
-  !Option.contains(search, "guided")
+  isSearch === true && canHave(plan) && !Option.contains(search, "guided")
+
+/** Whether a plan is of the kind that gets variants in a search. */
+export const canHave = ({ nodes, strict, workload }: TestPlan): boolean =>
+  strict && (workloads[workload] as AnyWorkload).needsLeader === true && nodes.kind === "guest"
 
 /** The plan with its variants, for a program with this silence in seconds. Flags of the request hold in all of them. */
 export const add = Effect.fn("Variants.add")(function* (request: TestRequest.Request, plan: TestPlan, silence: number) {

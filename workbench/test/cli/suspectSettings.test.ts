@@ -12,11 +12,11 @@ const notesIn = (stdout: string) => stdout.match(/(?<=^ {2}note: )--[\w-]+/gm) ?
 const readsLate = `
 import { createInterface } from "node:readline"
 createInterface({ input: process.stdin }).on("line", (line) => {
-  const { src, dest, body: { type, msg_id } } = JSON.parse(line)
+  const { src, dest, body, body: { type, msg_id } } = JSON.parse(line)
   const send = (to, body) => console.log(JSON.stringify({ src: dest, dest: to, body }))
   if (type === "hello") return
   send(dest === "n0" ? "n1" : "n0", { type: "hello" })
-  const reply = { type: type + "_ok", in_reply_to: msg_id, ...(type === "read" && { messages: [] }) }
+  const reply = { type: type + "_ok", in_reply_to: msg_id, ...(type === "read" && ("key" in body ? { value: 0 } : { messages: [] })) }
   setTimeout(() => send(src, reply), type === "read" ? 6000 : 0)
 })`
 
@@ -56,7 +56,9 @@ describeProgram("a failure", (it) => {
     { flags: "--workload broadcast --latency 100", names: [] },
     { flags: "3d --latency 0", names: [] },
     { flags: "3d --latency 101", names: ["--latency"] },
-    { flags: "3b --latency 100", names: ["--latency"] }
+    { flags: "3b --latency 100", names: ["--latency"] },
+    { flags: "lin-kv --nemesis= --latency 40", names: ["--latency"] },
+    { flags: "lin-kv --nemesis= --strict --seeds 1..2", names: [] }
   ])("with late replies in $flags names $names", ({ flags, names }) =>
     Effect.gen(function* () {
       const store = yield* temporaryDirectory
