@@ -49,7 +49,7 @@ export const languages = {
     handlers: "node.ts",
     advice:
       "Node runs the files as they are, so imports of your files end in `.ts`, " +
-      "and types need `import type`, which `npm run typecheck` checks.",
+      "and types need `import type`. `npm run typecheck` finds a missing `type`.",
     reply: (field) =>
       // The only call that every node answers.
       field === undefined ? "{}" : field[0] === Echo.echo.type ? "request" : `{ ${field[0]}: ${json[field[1]]} }`,
