@@ -53,7 +53,7 @@ const usedBytes = (): number => {
   return statistics.used_heap_size + statistics.external_memory
 }
 
-/** This kind of collection cancels the optimisations, but does not wait for a running one, and so may need repeating. */
+/** Such a collection cancels the optimisations, but does not wait for a running one, so it may need repeating. */
 const collectWhile = (isNeeded: () => boolean): void => {
   let attempts = 0
   for (; attempts < maxAttempts && isNeeded(); attempts++) {
