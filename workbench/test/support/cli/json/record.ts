@@ -27,7 +27,8 @@ const releases = [
   "3217e999",
   "9ae45a20",
   "ffd4c6a5",
-  "b4bf0508"
+  "b4bf0508",
+  "34cfc8e9"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
