@@ -1,5 +1,5 @@
 /** The disk of a node in a test. It is kept in memory, takes no time, and loses in a crash what was not synced. */
-import { Bytes, Effect, FileSystem, Layer } from "effect"
+import { Effect, FileSystem, Layer } from "effect"
 import { Storage } from "./Storage.ts"
 import type { StorageError } from "./StorageError.ts"
 
@@ -11,8 +11,15 @@ export interface MemoryDisk {
 
 /** The writes to a file, and how many of them are synced. It is mutable, as a file is. */
 interface File {
-  writes: Array<Uint8Array>
+  readonly writes: Array<Write>
   synced: number
+}
+
+/** Bytes from the position `at` on, and the size of the file afterwards. A truncation has no bytes. */
+interface Write {
+  readonly at: number
+  readonly bytes: Uint8Array
+  readonly size: number
 }
 
 export const make = (files: Map<string, File> = new Map()): MemoryDisk => ({
@@ -27,19 +34,40 @@ export const make = (files: Map<string, File> = new Map()): MemoryDisk => ({
 const fileSystemOf = (files: Map<string, File>): FileSystem.FileSystem =>
   FileSystem.makeNoop({
     makeDirectory: () => Effect.void,
-    readFile: (path) => Effect.sync(() => Bytes.concat(files.get(path)!.writes)),
+    exists: (path) => Effect.sync(() => files.has(path)),
+    readFile: (path) => Effect.sync(() => contentOf(files.get(path)!)),
     rename: (from, to) => Effect.sync(() => void files.set(to, files.get(from)!).delete(from)),
     remove: (path) => Effect.sync(() => void files.delete(path)),
     open: (path) =>
       Effect.sync(() => {
         const file = files.get(path) ?? { writes: [], synced: 0 }
         files.set(path, file)
-        const handle: Pick<FileSystem.File, "sync" | "truncate" | "writeAll"> = {
-          writeAll: (bytes) => Effect.sync(() => void file.writes.push(bytes)),
-          truncate: (length) =>
-            Effect.sync(() => void (file.writes = [Bytes.concat(file.writes).subarray(0, Number(length))])),
-          sync: Effect.sync(() => void (file.synced = file.writes.length))
-        }
-        return handle as FileSystem.File
+        return handleOf(file) as FileSystem.File
       })
   })
+
+/** An open file, which appends unless `seek` has set a position. */
+const handleOf = (file: File): Pick<FileSystem.File, "seek" | "sync" | "truncate" | "writeAll"> => {
+  let position: number | undefined
+  return {
+    seek: (offset) => Effect.sync(() => BigInt((position = Number(offset)))),
+    writeAll: (bytes) =>
+      Effect.sync(() => {
+        const at = position ?? sizeOf(file)
+        file.writes.push({ at, bytes, size: Math.max(sizeOf(file), at + bytes.length) })
+        position = position === undefined ? undefined : at + bytes.length
+      }),
+    truncate: (size = 0) => Effect.sync(() => void file.writes.push({ at: size, bytes: new Uint8Array(0), size })),
+    sync: Effect.sync(() => void (file.synced = file.writes.length))
+  }
+}
+
+const sizeOf = ({ writes }: File): number => writes.at(-1)?.size ?? 0
+
+const contentOf = (file: File): Uint8Array => {
+  const content = new Uint8Array(file.writes.reduce((max, { size }) => Math.max(max, size), 0))
+  for (const { at, bytes } of file.writes) {
+    content.set(bytes, at)
+  }
+  return content.subarray(0, sizeOf(file))
+}

@@ -9,7 +9,7 @@ export interface Limits {
   readonly onWrite: (bytes: Uint8Array) => void
 }
 
-/** A write that does not fit fills the disk, and then fails. */
+/** A write that does not fit fills the disk, and then fails. Overwriting needs room too, as on btrfs. */
 export const make = (disk: SimulatedDisk, { bytesPerSecond, onWrite, syncMillis }: Limits): SimulatedDisk => {
   const { entries } = disk.attach(() => {})
   const usedBytes = () => [...entries().values()].reduce((sum, { size }) => sum + size, 0)

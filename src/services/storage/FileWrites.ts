@@ -1,0 +1,68 @@
+/** The operations on files that `LogWriter` is built from, and the meaning of their errors. */
+import { Bytes, Effect, Exit, type FileSystem, type PlatformError, Scope } from "effect"
+import { codeOf } from "./Files.ts"
+
+/** A file that is open for appending, until `close` runs or its scope closes. */
+export interface OpenFile {
+  readonly handle: FileSystem.File
+  /** Ignores an error of closing, which Effect reports as a defect. Only a sync decides whether bytes are stored. */
+  readonly close: Effect.Effect<void>
+}
+
+/** Opens or creates a file for appending. */
+export const openFile = Effect.fnUntraced(function* (
+  fileSystem: FileSystem.FileSystem,
+  parent: Scope.Scope,
+  path: string
+): Effect.fn.Return<OpenFile, PlatformError.PlatformError> {
+  const scope = yield* Scope.fork(parent)
+  const close = Effect.ignoreCause(Scope.close(scope, Exit.void))
+  const handle = yield* fileSystem.open(path, { flag: "a" }).pipe(
+    Scope.provide(scope),
+    Effect.onError(() => close)
+  )
+  return { handle, close }
+})
+
+/** Appends a line to a file, and syncs it. */
+export const appendLine = Effect.fnUntraced(function* (
+  fileSystem: FileSystem.FileSystem,
+  path: string,
+  line: Uint8Array
+): Effect.fn.Return<void, PlatformError.PlatformError, Scope.Scope> {
+  const handle = yield* fileSystem.open(path, { flag: "a" })
+  yield* handle.writeAll(Bytes.concat([line, new TextEncoder().encode("\n")]))
+  yield* handle.sync
+}, Effect.scoped)
+
+/** Overwrites the bytes of a file from the position `start` on, without a sync. */
+export const overwrite = Effect.fnUntraced(function* (
+  fileSystem: FileSystem.FileSystem,
+  path: string,
+  start: number,
+  bytes: Uint8Array
+): Effect.fn.Return<void, PlatformError.PlatformError, Scope.Scope> {
+  const handle = yield* fileSystem.open(path, { flag: "r+" })
+  yield* handle.seek(BigInt(start), "start")
+  yield* handle.writeAll(bytes)
+}, Effect.scoped)
+
+/**
+ * Whether the failed rename of a file of `length` bytes may have taken effect, as it can after an I/O error or on NFS.
+ * The rename had no effect if the source still exists. A missing source proves nothing, since it may have been removed,
+ * but a target of another length is surely the old file. If the disk fails again, the doubt remains.
+ */
+export const mayBeRenamed = Effect.fnUntraced(
+  function* (
+    fileSystem: FileSystem.FileSystem,
+    source: string,
+    target: string,
+    length: number
+  ): Effect.fn.Return<boolean, PlatformError.PlatformError> {
+    return !(yield* fileSystem.exists(source)) && (yield* fileSystem.readFile(target)).length === length
+  },
+  Effect.orElseSucceed(() => true)
+)
+
+export const isDiskFull = ({ reason }: PlatformError.PlatformError): boolean =>
+  ["ENOSPC", "EDQUOT"].includes(codeOf(reason.cause))
