@@ -126,6 +126,21 @@ describe("SimulatedDisk", () => {
     })
   )
 
+  it.effect("overwrites the middle of a file, and knows which files exist", () =>
+    run("1", ({ disk }) =>
+      Effect.gen(function* () {
+        const fileSystem = disk.mount((wake) => wake())
+        yield* (yield* fileSystem.open("a", { flag: "a" })).writeAll(Uint8Array.of(1, 2, 3, 4))
+        const file = yield* fileSystem.open("a", { flag: "r+" })
+        yield* file.seek(1n, "start")
+        yield* file.writeAll(Uint8Array.of(7))
+        yield* file.writeAll(Uint8Array.of(8))
+        assert.deepStrictEqual(yield* fileSystem.readFile("a"), Uint8Array.of(1, 7, 8, 4))
+        assert.deepStrictEqual([yield* fileSystem.exists("a"), yield* fileSystem.exists("b")], [true, false])
+      })
+    )
+  )
+
   it.effect("may forget a file that was created or renamed, until the folder is synced", () =>
     Effect.gen(function* () {
       const sizes: Array<string> = []

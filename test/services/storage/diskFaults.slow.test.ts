@@ -1,0 +1,14 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { explore, reactions } from "../../support/services/storage/faultyLives.ts"
+
+describe("a log", () => {
+  it.effect.each(reactions)(
+    "keeps its acknowledged records through any two faults of the disk, if its node then %s",
+    (reaction) =>
+      Effect.map(explore({ steps: ["checkpoint", "write"] }, reaction, 2), ({ failures, runs }) => {
+        assert.deepStrictEqual(failures.slice(0, 5), [], `${failures.length} of ${runs} runs fail`)
+        assert.isAbove(runs, 5000)
+      })
+  )
+})
