@@ -2,22 +2,23 @@
 import { Bytes, Effect, Exit, type FileSystem, type PlatformError, Scope } from "effect"
 import { codeOf } from "./Files.ts"
 
-/** A file that is open for appending, until `close` runs or its scope closes. */
+/** A file that is open until `close` runs or its scope closes. */
 export interface OpenFile {
   readonly handle: FileSystem.File
   /** Ignores an error of closing, which Effect reports as a defect. Only a sync decides whether bytes are stored. */
   readonly close: Effect.Effect<void>
 }
 
-/** Opens or creates a file for appending. */
+/** Opens a file for appending, and creates it if necessary. The flag `r+` opens a file for overwriting instead. */
 export const openFile = Effect.fnUntraced(function* (
   fileSystem: FileSystem.FileSystem,
   parent: Scope.Scope,
-  path: string
+  path: string,
+  flag: "a" | "r+" = "a"
 ): Effect.fn.Return<OpenFile, PlatformError.PlatformError> {
   const scope = yield* Scope.fork(parent)
   const close = Effect.ignoreCause(Scope.close(scope, Exit.void))
-  const handle = yield* fileSystem.open(path, { flag: "a" }).pipe(
+  const handle = yield* fileSystem.open(path, { flag }).pipe(
     Scope.provide(scope),
     Effect.onError(() => close)
   )
@@ -42,15 +43,15 @@ export const overwrite = Effect.fnUntraced(function* (
   start: number,
   bytes: Uint8Array
 ): Effect.fn.Return<void, PlatformError.PlatformError, Scope.Scope> {
-  const handle = yield* fileSystem.open(path, { flag: "r+" })
+  const { close, handle } = yield* openFile(fileSystem, yield* Effect.scope, path, "r+")
   yield* handle.seek(BigInt(start), "start")
-  yield* handle.writeAll(bytes)
+  yield* Effect.ensuring(handle.writeAll(bytes), close)
 }, Effect.scoped)
 
 /**
  * Whether the failed rename of a file of `length` bytes may have taken effect, as it can after an I/O error or on NFS.
- * The rename had no effect if the source still exists. A missing source proves nothing, since it may have been removed,
- * but a target of another length is surely the old file. If the disk fails again, the doubt remains.
+ * A rename is atomic, so it had no effect if the source still exists. A missing source may have been removed, and a
+ * target of another length is then the old file. The result is true if these checks fail too.
  */
 export const mayBeRenamed = Effect.fnUntraced(
   function* (

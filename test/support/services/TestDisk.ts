@@ -14,7 +14,7 @@ export interface TestDisk {
   crash(unsynced?: Unsynced): void
   /** Ends the process, and keeps the page cache. */
   kill(): void
-  /** Calls `faultOf` before each further operation, which has the returned fault. */
+  /** Calls `faultOf` before each further operation, and injects the returned fault. */
   inject(faultOf: (operation: Operation) => Fault | undefined): void
   /** The text of a file, such as `broadcast.log`. */
   read(name: string): string
