@@ -50,11 +50,11 @@ const longRecovery = ({ options }: TestPlan, limits: ReadonlyArray<LimitResult>)
 const hasTooManyMessages = (limits: ReadonlyArray<LimitResult>): boolean =>
   limits.some(({ id, measured, ok }) => id === "serverMessagesPerOperation" && measured !== undefined && !ok)
 
-/** Names a latency other than the official one if a reply came too late. A node in a deadlock sends no reply at all. */
+/** Names a latency above the official one if a reply came too late. A node in a deadlock sends no reply at all. */
 const addedLatency = (plan: TestPlan, { hasLateReply, result }: Judgement): ReadonlyArray<string> => {
   const { options, strict, workload } = plan
   const millis = Duration.toMillis(options.latency)
-  if (result.valid || !hasLateReply || millis === 0 || isOfficialLatency(plan, millis)) {
+  if (result.valid || !hasLateReply || millis === 0 || isWithinOfficialLatency(plan, millis)) {
     return []
   }
   // Messages with priorities have no latencies, and only messages between servers get them.
@@ -70,8 +70,11 @@ const addedLatency = (plan: TestPlan, { hasLateReply, result }: Judgement): Read
     : [`--latency ${millis} is not the official latency, and a long series of calls can time out under it.`]
 }
 
-/** Whether the plan's challenge has this latency. If the plan names none, any challenge of its workload counts. */
-const isOfficialLatency = ({ challenge, workload }: TestPlan, millis: number): boolean =>
-  challenges.some(
-    (each) => (challenge === null ? each.workload === workload : each.id === challenge) && each.flags.latency === millis
-  )
+/**
+ * Whether the plan's challenge has at least this latency. If the plan names none, a challenge of its workload must have
+ * exactly this latency, because a latency below that of 3d is still above that of 3b.
+ */
+const isWithinOfficialLatency = ({ challenge, workload }: TestPlan, millis: number): boolean =>
+  challenge === null
+    ? challenges.some((each) => each.workload === workload && each.flags.latency === millis)
+    : millis <= (find(challenge)?.flags.latency ?? 0)

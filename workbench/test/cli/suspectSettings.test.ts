@@ -55,6 +55,8 @@ describeProgram("a failure", (it) => {
     { flags: "3d --latency 100", names: [] },
     { flags: "--workload broadcast --latency 100", names: [] },
     { flags: "3d --latency 0", names: [] },
+    { flags: "3d --latency 99", names: [] },
+    { flags: "--workload broadcast --latency 99", names: ["--latency"] },
     { flags: "3d --latency 101", names: ["--latency"] },
     { flags: "3b --latency 100", names: ["--latency"] },
     { flags: "lin-kv --nemesis= --latency 40", names: ["--latency"] },
