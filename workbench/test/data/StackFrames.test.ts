@@ -18,3 +18,13 @@ it("keeps the message and the own frames of a trace, without their folders", () 
     "    at main.ts:3:1"
   ])
 })
+
+it.each([
+  ["main.list.Keys[go.shape.int].func1()", "/usr/local/go/src/maps/iter.go:27", "main.go:40"],
+  ["main.list.Values[go.shape.int].func1()", "slices/iter.go:40", "main.go:40"],
+  ["main.list.OnceFunc.func2()", "/sdk/src/sync/oncefunc.go:27", "main.go:40"],
+  ["main.list.All.func1()", "/app/src/iter.go:5", "iter.go:5"],
+  ["main.list.All.func1()", "/app/maps/iter.go:5", "iter.go:5"]
+])("places Go's inlined closure %s of %s at %s", (name, path, place) => {
+  assert.strictEqual(ownPlace([`  ${name}`, `      ${path} +0x95`, "  main.list()", "      /app/main.go:40"]), place)
+})
