@@ -173,6 +173,11 @@ describe("a node in JavaScript", () => {
     ["./lib/ok", /Cannot find module '.*lib\/ok' imported from .*node\.ts/],
     ["./lib", /Directory import '.*lib' is not supported resolving ES modules imported from .*node\.ts/],
     ["./missing.mjs", /Cannot find module '.*missing\.mjs' imported from .*node\.ts/],
+    ["bun:sqlite", /Cannot load 'bun:sqlite' imported from .*node\.ts/],
+    ["jsr:@std/io", /Cannot load 'jsr:@std\/io' imported from .*node\.ts/],
+    ["npm:lodash", /Cannot load 'npm:lodash' imported from .*node\.ts/],
+    ["https://example.invalid/a.js", /Cannot load 'https:\/\/example\.invalid\/a\.js' imported from .*node\.ts/],
+    ["node:missing", /Cannot load 'node:missing' imported from .*node\.ts/],
     ["no-such-package", /Cannot find package 'no-such-package' imported from .*node\.ts/]
   ] as const)("names the importing file and the import if %s fails", ([name, expected]) =>
     Effect.gen(function* () {
