@@ -5,17 +5,18 @@
  * Gigabytes could gather that way, and the guard on memory would blame the node that is computing.
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8"
-import { runInNewContext } from "node:vm"
+import { runInNewContext, runInThisContext } from "node:vm"
 import { isAnyComputing } from "./Guest.ts"
 import { maxBytes } from "./Limits.ts"
 
 /** Collects the garbage of this thread if its memory has grown much. This is synchronous, so it reorders no events. */
 export const beforeStart = (): void => {
+  canary ??= makeCanary()
   aliveBytes = Math.min(aliveBytes, usedBytes())
   // The time of a collection must not count against another guest.
   if (hasNodeEnded && !isAnyComputing()) {
     hasNodeEnded = false
-    collectWhile(hasGrown)
+    collectWhile(() => hasGrown() && !isFutile())
   }
 }
 
@@ -43,6 +44,21 @@ const maxGarbageBytes = 256 * 2 ** 20
 const hasGrown = (): boolean =>
   usedBytes() - aliveBytes > Math.min(maxGarbageBytes, getHeapStatistics().heap_size_limit / 8)
 
+/**
+ * While V8 measures coverage, it keeps the feedback of every function that has run, and with it every realm. The canary
+ * is an object that only such feedback refers to, so it survives a collection only under coverage. The freed memory
+ * would not show coverage, because a collection during an optimisation frees no realm either.
+ */
+let canary: WeakRef<object> | undefined
+
+/** V8 caches the strings of a tagged template in the feedback of the calling code. */
+const makeCanary = (): WeakRef<object> => new WeakRef(runInThisContext("((strings) => strings)``") as object)
+
+let hasCanaryMetCollection = false
+
+/** `deref` keeps its target until the current job ends, so it must not precede the first collection. */
+const isFutile = (): boolean => hasCanaryMetCollection && canary?.deref() !== undefined
+
 const isCrowded = (): boolean => {
   const statistics = getHeapStatistics()
   return usedBytes() > maxBytes / 2 || statistics.used_heap_size > statistics.heap_size_limit / 3
@@ -58,6 +74,7 @@ const collectWhile = (isNeeded: () => boolean): void => {
   let attempts = 0
   for (; attempts < maxAttempts && isNeeded(); attempts++) {
     collector()?.({ type: "major", execution: "sync", flavor: "last-resort" })
+    hasCanaryMetCollection = canary !== undefined && gc !== undefined
   }
   if (attempts > 0) {
     aliveBytes = usedBytes()

@@ -14,9 +14,13 @@ const nodes = {
   "buffer.mjs": holding("new Uint8Array(20 * 2 ** 20).fill(1)")
 }
 
-/** Runs simulations of one node in a new process, and returns the memory of that process in MiB after each start. */
-const memoryOf = (file, { restarts, runs }) => {
+/**
+ * Runs simulations of one node in a new process. Returns the memory of that process in MiB after each start, and the
+ * number of forced collections. The module `setup` runs first.
+ */
+const memoryOf = (file, { restarts, runs }, setup = "") => {
   const script = `
+    import "./setup.mjs"
     import { Effect } from "effect"
     import * as Simulation from "${new URL("../../../run/Simulation.ts", import.meta.url)}"
     const program = ${JSON.stringify(write({ [file]: nodes[file] }))}
@@ -28,16 +32,66 @@ const memoryOf = (file, { restarts, runs }) => {
       Effect.andThen(measure, Effect.replicateEffect(Effect.all([crash, restart, measure]), ${restarts}))
     )
     await Effect.runPromise(Effect.replicateEffect(run, ${runs}))`
-  const printed = execFileSync(process.execPath, [...flags, write({ "measure.mjs": script })], { stdio: "pipe" })
-  return String(printed).trim().split(" ").map(Number)
+  const main = write({ "measure.mjs": script, "setup.mjs": setup })
+  const printed = execFileSync(process.execPath, [...flags, main], { stdio: "pipe" })
+  const words = String(printed).trim().split(" ")
+  const used = words.filter((word) => word !== "gc").map(Number)
+  return { used, collections: words.length - used.length }
 }
+
+/** Reports each forced collection. */
+const counting = `
+  import { setFlagsFromString } from "node:v8"
+  import vm from "node:vm"
+  setFlagsFromString("--expose-gc")
+  const collect = vm.runInNewContext("gc")
+  setFlagsFromString("--no-expose-gc")
+  globalThis.gc = (options) => {
+    process.stdout.write("gc ")
+    collect(options)
+  }`
+
+/** Keeps every realm, as V8's optimiser can, until a second start forces a collection. */
+const delaying = `${counting}
+  import { syncBuiltinESMExports } from "node:module"
+  const { createContext } = vm
+  let kept = []
+  vm.createContext = (...args) => {
+    const realm = createContext(...args)
+    kept?.push(realm)
+    return realm
+  }
+  syncBuiltinESMExports()
+  let startsAtFirst
+  globalThis.gc = (options) => {
+    startsAtFirst ??= kept.length
+    if (kept?.length > startsAtFirst) kept = undefined
+    collect(options)
+  }`
+
+const covering = `${counting}
+  import { Session } from "node:inspector"
+  globalThis.session = new Session()
+  session.connect()
+  session.post("Profiler.enable")
+  session.post("Profiler.startPreciseCoverage", { callCount: true, detailed: true })`
+
+it("forces only one collection under coverage, which keeps every ended node", () => {
+  const { collections } = memoryOf("array.mjs", { runs: 30, restarts: 0 }, covering)
+  assert.strictEqual(collections, 1)
+})
+
+it("still frees ended nodes after the collections of one start have freed none", () => {
+  const { used } = memoryOf("array.mjs", { runs: 36, restarts: 0 }, delaying)
+  assert.isBelow(used.at(-1) - used[0], 400)
+})
 
 describe.each(Object.keys(nodes))("the ended nodes of %s", (file) => {
   it.each([
     { runs: 80, restarts: 0 },
     { runs: 1, restarts: 79 }
   ])("never keep 400 of their 1,600 MiB, with runs: $runs, restarts: $restarts", (starts) => {
-    const used = memoryOf(file, starts)
+    const { used } = memoryOf(file, starts)
     assert.lengthOf(used, 80)
     assert.isBelow(Math.max(...used) - used[0], 400)
   })
