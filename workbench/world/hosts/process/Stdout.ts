@@ -133,22 +133,42 @@ export class Unfinished {
   #printed = false
   #begin = ""
   #length = 0
+  /** The running time at which the incomplete line began. */
+  #beganNanos = 0
+  #pausedAtNanos: number | undefined
+  /** The total duration of the pauses that have ended. */
+  #pausedNanos = 0
+  readonly #nowNanos: () => number
   readonly #isRestart: boolean
 
   /** A node that is restarted has answered `init` before, so it is known to flush its output. */
-  constructor(isRestart = false) {
+  constructor(nowNanos: () => number, isRestart = false) {
+    this.#nowNanos = nowNanos
     this.#isRestart = isRestart
   }
 
   /** Adds the next piece of text, and returns it. Fails like {@link decodeLine} if the line is too long. */
   note(text: string): Result.Result<string, string> {
     const end = text.lastIndexOf("\n") + 1
+    if (end < text.length && (end > 0 || this.#length === 0)) {
+      this.#beganNanos = this.#runningNanos()
+    }
     this.#printed ||= text.length > 0
     this.#begin = end > 0 ? text.slice(end, end + shownBeginning) : (this.#begin + text).slice(0, shownBeginning)
     this.#length = (end > 0 ? 0 : this.#length) + text.length - end
     return this.#length > longest
       ? Result.fail(`printed more than ${longest} characters on stdout without a newline: ${excerpt(this.#begin)}…`)
       : Result.succeed(text)
+  }
+
+  /** A paused node cannot finish its line, so the time until {@link resume} does not count against it. */
+  pause(): void {
+    this.#pausedAtNanos ??= this.#nowNanos()
+  }
+
+  resume(): void {
+    this.#pausedNanos = this.#nowNanos() - this.#runningNanos()
+    this.#pausedAtNanos = undefined
   }
 
   /** A problem with the output so far, as the end of a sentence about the node. */
@@ -160,11 +180,22 @@ export class Unfinished {
             "or its output is buffered and has to be flushed after each message"
     }
     const begin = `${this.#begin}${this.#length > this.#begin.length ? "…" : ""}`
-    return this.#length === 0
+    return this.#length === 0 || this.#runningNanos() - this.#beganNanos < inProgressNanos
       ? undefined
       : `has printed ${this.#length} characters on stdout without a newline, which must end each message: ${begin}`
   }
+
+  /** Reads a clock that stops while the node is paused. */
+  #runningNanos(): number {
+    return (this.#pausedAtNanos ?? this.#nowNanos()) - this.#pausedNanos
+  }
 }
+
+/**
+ * A line counts as in progress for this long, because some libraries write a message and its newline separately. Every
+ * client waits longer, so a reply that lacks its newline is reported by the time that its request times out.
+ */
+const inProgressNanos = 500e6
 
 /** The maximum length of a line, 64 Mi characters, well below the maximum length of a string. */
 const longest = 64 * 2 ** 20

@@ -158,7 +158,11 @@ describe("Process", () => {
         /^has printed nothing on stdout: .* flushed/
       )
       assert.strictEqual(
-        yield* complaint("misbehaves", "print-without-newline", (text) => !text?.startsWith("has printed nothing")),
+        yield* complaint(
+          "misbehaves",
+          "print-without-newline",
+          (text) => text?.startsWith("has printed nothing") === false
+        ),
         "has printed 66 characters on stdout without a newline, which must end each message: " +
           '{"src":"n0","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}'
       )

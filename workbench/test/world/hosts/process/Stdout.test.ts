@@ -5,13 +5,15 @@ import { decodeLine, makeDecoder, Unfinished } from "../../../../world/hosts/pro
 
 const decode = (line: string) => decodeLine(NodeId.make("n0"), line)
 
-/** The complaints about the output before and after each piece. */
+/** The complaints about the output at the start, and a second after each piece. */
 const complaintsOf = (...pieces: ReadonlyArray<string>) => {
-  const unfinished = new Unfinished()
+  let nanos = 0
+  const unfinished = new Unfinished(() => nanos)
   return [
     unfinished.complaint(),
     ...pieces.map((piece) => {
       assert.strictEqual(Result.getOrThrow(unfinished.note(piece)), piece)
+      nanos += 1e9
       return unfinished.complaint()
     })
   ].map((complaint) => complaint?.replace(/^has printed (\d+) characters .*: /, "$1 "))
@@ -82,7 +84,7 @@ describe("ProcessOutput", () => {
   it("reports output that is not yet a complete line", () => {
     const nothing =
       "has printed nothing on stdout: it starts too slowly, its code that replies is not reached, or its output is buffered and has to be flushed after each message"
-    assert.strictEqual(new Unfinished(true).complaint(), "has printed nothing on stdout since its restart")
+    assert.strictEqual(new Unfinished(() => 0, true).complaint(), "has printed nothing on stdout since its restart")
     assert.deepStrictEqual(complaintsOf("", '{"a"', ":1}", "\n", "{}\n{", "}\n{}\n"), [
       nothing,
       nothing,
@@ -97,8 +99,23 @@ describe("ProcessOutput", () => {
     assert.strictEqual(second, `5000150 ${"x".repeat(150)}${"y".repeat(50)}…`)
   })
 
+  it("reports a line only once the node has run for half a second without ending it", () => {
+    let millis = 7000
+    const unfinished = new Unfinished(() => millis * 1e6)
+    unfinished.note("{")
+    millis += 300
+    unfinished.pause()
+    millis += 5000
+    unfinished.resume()
+    unfinished.note("}")
+    millis += 199
+    assert.isUndefined(unfinished.complaint())
+    millis += 1
+    assert.include(unfinished.complaint(), "2 characters")
+  })
+
   it("refuses a line of more than 64 Mi characters before it ends", () => {
-    const unfinished = new Unfinished()
+    const unfinished = new Unfinished(() => 0)
     const piece = "x".repeat(2 ** 20)
     const noted = Array.from({ length: 65 }, () => unfinished.note(piece))
     assert.isTrue(noted.slice(0, 64).every(Result.isSuccess))
