@@ -35,7 +35,7 @@ const libraries = [
   /\/(lib|lib64|share)\/ruby\/|\/gems\/|\/rubygems[/.]|<internal:/,
   /\/rustc[/-]|\/registry\/src\/|\/git\/checkouts\/|\blibrary\/(std|core|alloc)\//,
   /@v\d+\.\d+\.\d+[^/]*\/|\/vendor\/[\w-]+\.\w+\//,
-  // Go names an inlined closure after its caller, so only the path shows that the standard library has returned it.
+  // Go names an inlined closure after its caller, so only its path shows that it belongs to the standard library.
   /(^\s*|\/src\/)((bytes|maps|reflect|slices|strings)\/iter|sync\/oncefunc)\.go:/,
   /\bat (java|jdk|sun|kotlin|clojure)\./,
   /\/include\/c\+\+\/|\/(libsanitizer|compiler-rt)\//

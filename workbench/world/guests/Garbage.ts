@@ -45,9 +45,9 @@ const hasGrown = (): boolean =>
   usedBytes() - aliveBytes > Math.min(maxGarbageBytes, getHeapStatistics().heap_size_limit / 8)
 
 /**
- * While V8 measures coverage, it keeps the feedback of every function that has run, and with it every realm. The canary
- * is an object that only such feedback refers to, so it survives a collection only under coverage. The freed memory
- * would not show coverage, because a collection during an optimisation frees no realm either.
+ * While V8 measures coverage, it keeps the type feedback of every function that has run, and with it every realm. The
+ * canary is an object that only such feedback refers to, so it survives a collection only under coverage. A collection
+ * that frees no realm does not prove coverage, because that also happens during an optimisation.
  */
 let canary: WeakRef<object> | undefined
 
