@@ -124,6 +124,21 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
+  it.effect("fails to sync or replace a closed log, and leaves its records as they are", () =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryFolder
+      yield* append(folder, "early")
+      const { log, stop } = yield* open(folder)
+      yield* stop
+      log.append("late")
+      for (const write of [log.sync, log.replace(["other"])]) {
+        const failure = yield* fork(Effect.map(Effect.flip(write), String))
+        assert.deepStrictEqual(failure.pollUnsafe(), Exit.succeed(`StorageError: ${folder}/items.log is closed`))
+      }
+      assert.deepStrictEqual(yield* recoveredOf(folder), ["early"])
+    })
+  )
+
   it.effect("writes a record as it was when it was appended", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
