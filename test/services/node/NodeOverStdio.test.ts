@@ -160,6 +160,50 @@ describe("a node on stdin and stdout", () => {
     })
   )
 
+  it.effect("stops while stdout is full, although an interrupted request still needs its error reply", () =>
+    Effect.gen(function* () {
+      const { isRead, stdout } = stalled()
+      const layer = Node.serve(Echo.echo, ({ echo }) =>
+        echo === "wait" ? Effect.never : Effect.delay(Effect.succeed({ echo }), 10)
+      )
+      const requests = textInput(init, line(request(1, "wait")) + line(request(2, "x".repeat(2_000))))
+      const node = yield* program({ stdin: Stream.concat(requests, Stream.never), stdout }, layer).pipe(
+        Effect.provideService(NodeLimits, makeLimits({ outputCharacters: 1_000 })),
+        Effect.forkChild
+      )
+      yield* Effect.replicateEffect(pass("50 millis"), 2)
+      node.interruptUnsafe()
+      yield* Effect.replicateEffect(pass("1 second"), 10)
+      const exit = node.pollUnsafe()
+      yield* isRead.open
+      assert.isDefined(exit)
+    })
+  )
+
+  it.effect("stops reading bad requests while stdout is full, and refuses all of them once it drains", () =>
+    Effect.gen(function* () {
+      const { isRead, messages, stdout } = stalled()
+      let read = 0
+      // No `init` precedes these requests.
+      const stdin = Stream.range(1, 200).pipe(
+        Stream.rechunk(1),
+        Stream.map(() => bytes(line(request(++read))))
+      )
+      const node = yield* program({ stdin, stdout }).pipe(
+        Effect.provideService(NodeLimits, makeLimits({ outputCharacters: 1_000 })),
+        Effect.forkChild
+      )
+      yield* settle
+      const readUnderPressure = read
+      yield* Effect.andThen(isRead.open, Fiber.join(node))
+      assert.isBelow(readUnderPressure, 25)
+      assert.deepStrictEqual<unknown>(
+        messages().map(({ body }) => [body.in_reply_to, body.code]),
+        range(1, 200).map((id) => [id, 11])
+      )
+    })
+  )
+
   it.effect("ends quietly when stdout is closed", () =>
     Effect.gen(function* () {
       yield* program({
