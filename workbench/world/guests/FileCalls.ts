@@ -299,8 +299,9 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
     },
     readlink: (path: PathLike) => {
       const place = locate(path)
-      const reason = (place.file ?? place.folder) ? "EINVAL" : folders.absent(place.entry ?? "")
-      return place.entry === undefined ? RealFs.readlinkSync(path) : refuse(reason, "readlink", place)
+      return place.entry === undefined
+        ? RealFs.readlinkSync(path)
+        : refuse((place.file ?? place.folder) ? "EINVAL" : folders.absent(place.entry), "readlink", place)
     },
     readdir: (path: PathLike, options?: FileOptions | Encoding): ReadonlyArray<unknown> => {
       const place = locate(path)
