@@ -28,7 +28,8 @@ const releases = [
   "9ae45a20",
   "ffd4c6a5",
   "b4bf0508",
-  "34cfc8e9"
+  "34cfc8e9",
+  "198b9fe6"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
