@@ -3,7 +3,7 @@ import { Context, Effect, Schema } from "effect"
 import type { RpcError } from "../../protocol/RpcError.ts"
 import * as Policy from "../Policy.ts"
 import * as Time from "../Time.ts"
-import { StorageError } from "./StorageError.ts"
+import { ClosedLog, StorageError } from "./StorageError.ts"
 
 /**
  * - `memory`: as soon as the node has the data in memory. A crash loses data that no other node has.
@@ -29,12 +29,18 @@ export const Durability = Context.Reference<DurabilityLevel>("glomers/services/D
 
 /**
  * Returns a function that limits how long a request waits until a write has this level of durability. The wait fails
- * with `Timeout` after `Policy.WaitTimeout`, and with `Crash` if the disk fails.
+ * with `Timeout` after `Policy.WaitTimeout`, and with `Crash` if the disk fails. A closed log ends in that `Timeout`,
+ * as the waits for peers do in a stopping node, so a clean-up has only one error to handle.
  */
 export const durably = (level: DurabilityLevel) =>
   Effect.map(
     Policy.WaitTimeout,
     (duration) =>
       (wait: Effect.Effect<void, StorageError>): Effect.Effect<void, RpcError> =>
-        wait.pipe(Effect.mapError(StorageError.toCrash), Time.within(duration, `it is not ${level} yet`))
+        wait.pipe(
+          Effect.catch((error) =>
+            error instanceof ClosedLog ? Effect.never : Effect.fail(StorageError.toCrash(error))
+          ),
+          Time.within(duration, `it is not ${level} yet`)
+        )
   )

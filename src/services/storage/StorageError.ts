@@ -21,6 +21,9 @@ export class StorageError extends Schema.TaggedError<StorageError>()("StorageErr
   static readonly toCrash = ({ text }: StorageError): Crash => new Crash({ text })
 }
 
+/** The `StorageError` of a log whose scope has closed. The disk itself has not failed. */
+export class ClosedLog extends StorageError {}
+
 /** The error for a folder that another running process has locked. */
 export class FolderInUse extends Schema.TaggedError<FolderInUse>()("FolderInUse", { text: Schema.String }) {
   override readonly message = this.text
