@@ -30,7 +30,7 @@ export const Durability = Context.Reference<DurabilityLevel>("glomers/services/D
 /**
  * Returns a function that limits how long a request waits until a write has this level of durability. The wait fails
  * with `Timeout` after `Policy.WaitTimeout`, and with `Crash` if the disk fails. A closed log ends in that `Timeout`,
- * as the waits for peers do in a stopping node, so a clean-up has only one error to handle.
+ * as the waits for peers do in a stopping node.
  */
 export const durably = (level: DurabilityLevel) =>
   Effect.map(
