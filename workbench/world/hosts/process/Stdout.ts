@@ -56,6 +56,9 @@ export const decodeLine = (
   if (isDeep(line)) {
     return Result.fail(`printed a line on stdout that is nested more than ${maxDepth} levels deep: ${excerpt(line)}`)
   }
+  if (line.startsWith(byteOrderMark)) {
+    return Result.fail("printed a byte order mark on stdout, expected UTF-8 without that mark")
+  }
   const json = Result.try(() => parse(line))
   if (Result.isFailure(json)) {
     return Result.fail(
@@ -75,6 +78,14 @@ export const decodeLine = (
   return src === id || (exists?.(src) === true && !isUnswapped)
     ? Result.succeed({ src, dest, body })
     : Result.fail(`sent a message in another's name: expected "src":"${id}", got "src":"${src}": ${excerpt(line)}`)
+}
+
+const byteOrderMark = "\uFEFF"
+
+/** Returns a function that decodes the successive bytes of stdout. It keeps a byte order mark, as Maelstrom does. */
+export const makeTextDecoder = (): ((bytes: Uint8Array) => string) => {
+  const decoder = new TextDecoder("utf-8", { ignoreBOM: true })
+  return (bytes) => decoder.decode(bytes, { stream: true })
 }
 
 /** Describes the end of a node, with the problem of its last output on stdout: that is often its reason to give up. */

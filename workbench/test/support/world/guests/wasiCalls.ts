@@ -8,6 +8,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { WASI } from "node:wasi"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
+import type { Program } from "../../../../world/guests/Guest.ts"
 import * as Wasi from "../../../../world/guests/Wasi.ts"
 import * as Simulation from "../../../../run/Simulation.ts"
 
@@ -87,6 +88,17 @@ export const simulated = <A>(program: (calls: Calls) => Promise<A>): Effect.Effe
     const { host, run } = Simulation.make(Wasi.program(relay, ["an argument"], main), setting)
     yield* run(Effect.scoped(Effect.andThen(host.start(NodeId.make("n0")), Effect.sleep("1 minute"))))
     return yield* Effect.promise(() => result.promise)
+  })
+
+/** A program that prints a text on its stdout, and then waits forever. */
+export const printing = (text: string): Program =>
+  Wasi.program(relay, [], async (exports) => {
+    const { call, memory } = callsOf(exports, Wasi.call as Run)
+    const { written } = new TextEncoder().encodeInto(text, new Uint8Array(memory().buffer, textsAt))
+    memory().setUint32(0, textsAt, true)
+    memory().setUint32(4, written, true)
+    await call("fd_write", 1, 0, 1, 8)
+    await call("fd_read", 0, 0, 1, 8)
   })
 
 type Run = (run: unknown, ...args: ReadonlyArray<number | bigint>) => Promise<number>
