@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from "node:child_process"
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { afterAll, assert, describe, it } from "@effect/vitest"
+import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as Rpc from "../../../../src/protocol/Rpc.ts"
@@ -136,14 +136,34 @@ describe.each([
 })
 
 describe("a program in Ruby", () => {
+  const cwd = mkdtempSync(join(folder, "ruby-"))
+  const fixture = join(root, "workbench/test/fixtures/guests/set.rb")
+
+  // The project does not depend on the interpreter, so the test installs it beside the script, as a user does.
+  beforeAll(() => {
+    execFileSync("npm", ["install", "--prefix", ".", "--prefer-offline", "@ruby/3.4-wasm-wasi@2.10.1"], { cwd })
+  })
+
   it.effect("keeps synced data after a crash", () =>
     Effect.gen(function* () {
-      // The project does not depend on the interpreter, so the test installs it beside the script, as a user does.
-      const cwd = mkdtempSync(join(folder, "ruby-"))
-      execFileSync("npm", ["install", "--prefix", ".", "--prefer-offline", "@ruby/3.4-wasm-wasi@2.10.1"], { cwd })
       const program = join(cwd, "set.rb")
-      copyFileSync(join(root, "workbench/test/fixtures/guests/set.rb"), program)
+      copyFileSync(fixture, program)
       assert.deepStrictEqual(yield* afterCrash({ program }, [3, 1, 2], "0"), [3, 1, 2])
+    })
+  )
+
+  it.effect("is the main script, unlike the files that it requires, and gets its arguments", () =>
+    Effect.gen(function* () {
+      const program = join(cwd, "main.rb")
+      writeFileSync(program, 'require_relative "part"\nwarn [__FILE__ == $0, ARGV].inspect\nrequire_relative "node"')
+      writeFileSync(join(cwd, "part.rb"), "warn __FILE__ == $0")
+      copyFileSync(fixture, join(cwd, "node.rb"))
+      const log = yield* Simulation.run(
+        { program, args: ["-v", "a b", "--"] },
+        { size: 1 },
+        ({ nodes }) => nodes[0].log
+      )
+      assert.deepStrictEqual(log, ["false", '[true, ["-v", "a b", "--"]]'])
     })
   )
 })
