@@ -13,6 +13,23 @@ createInterface({ input: process.stdin }).on("line", (line) => {
 })
 `
 
+/** Writes each program into a folder of its name, and grades them in that order. Returns the rows of the table. */
+const rowsOf = Effect.fnUntraced(function* (programs: Readonly<Record<string, string | { readonly link: string }>>) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const folder = yield* fileSystem.makeTempDirectoryScoped()
+  const fileOf = (name: string): string => `${folder}/${name}/node.mjs`
+  for (const [name, program] of Object.entries(programs)) {
+    yield* fileSystem.makeDirectory(`${folder}/${name}`)
+    yield* typeof program === "string"
+      ? fileSystem.writeFileString(fileOf(name), program)
+      : fileSystem.symlink(program.link, fileOf(name))
+  }
+  const flags = ["--simulated", "--seeds", "1..1", "--time-limit", "1", "--out", `${folder}/grades`]
+  const { code, stderr, stdout } = yield* run(["grade", "1", ...Object.keys(programs).map(fileOf), ...flags])
+  assert.strictEqual(code, 0, stderr)
+  return stdout.trimEnd().split("\n").slice(2)
+})
+
 describeProgram("glomers grade", (it) => {
   it.effect(
     "tests each program with the same seeds, and stores the report of each failing program under its name",
@@ -61,6 +78,43 @@ describeProgram("glomers grade", (it) => {
         assert.match(other.stdout, /^ben-node\.mjs +0 of 3 /m)
         assert.match(other.stdout, /^node\.mjs +0 of 3 /m)
       })
+  )
+
+  it.effect("grades a program alike after other programs have changed the classes of Node", () =>
+    Effect.gen(function* () {
+      // Each of the threads that run at once gets one of these programs first.
+      const earlier = Array.from({ length: navigator.hardwareConcurrency }, (_, index) => [
+        `ada${index}`,
+        `URL.prototype.same = (text) => text\n${echo("URL.prototype.same(body.echo)")}`
+      ])
+      const rows = yield* rowsOf({ ...Object.fromEntries(earlier), ben: echo("URL.prototype.same(body.echo)") })
+      assert.match(rows[0]!, /^ada0 +1 of 1$/)
+      assert.match(rows.at(-1)!, /^ben +0 of 1 .*same is not a function/)
+    })
+  )
+
+  it.effect("gives one row to a program that breaks the workbench, and grades the others", () =>
+    Effect.gen(function* () {
+      const rows = yield* rowsOf({
+        ada: `const fail = () => { throw new Error("two\\nlines") }\n${echo("(() => { throw { toString: fail } })()")}`,
+        ben: { link: "node.mjs" },
+        cem: `// "./${"x".repeat(300)}" is too long for a path.\n${echo("body.echo")}`
+      })
+      assert.lengthOf(rows, 3)
+      assert.match(rows[0]!, /^ada +0 of 1 +could not be tested: /)
+      assert.match(rows[1]!, /^ben +0 of 1 +could not be tested: .*ELOOP/)
+      assert.match(rows[2]!, /^cem +1 of 1$/)
+    })
+  )
+
+  it.effect("names the report of a program that crashes, and none for a program that does not start", () =>
+    Effect.gen(function* () {
+      const [crashed, unstarted] = yield* rowsOf({ ada: echo("missing"), ben: "process.exit(1)" })
+      const report = crashed!.split(" ").at(-1)!
+      assert.match(report, /\/grades\/ada\/.*\/report\.html$/)
+      assert.isTrue(yield* (yield* FileSystem.FileSystem).exists(report))
+      assert.notInclude(unstarted, "report.html")
+    })
   )
 
   it.effect("counts tests that show too little for a verdict as unknown", () =>
