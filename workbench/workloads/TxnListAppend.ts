@@ -77,6 +77,10 @@ export const check = (
   isProved: (history: TransactionHistory) => boolean = isProvedStrictlySerializable
 ): Verdict<Elle.Results> => {
   const transactions = transactionHistory(history, "lists")
+  const ofChangedKeys = Elle.ofChangedKeyTypes(transactions)
+  if (ofChangedKeys !== undefined) {
+    return ofChangedKeys
+  }
   const forbidden = Elle.forbiddenBy(options.consistencyModels)
   const inTheEnd = [...divergence(transactions, options), ...unansweredFinalReads(history, options)]
   if (isProved(transactions)) {

@@ -74,6 +74,10 @@ export const check = (
   isProved: (history: TransactionHistory) => boolean = isProvedStrictlySerializable
 ): Verdict<Elle.Results> => {
   const transactions = transactionHistory(history)
+  const ofChangedKeys = Elle.ofChangedKeyTypes(transactions)
+  if (ofChangedKeys !== undefined) {
+    return ofChangedKeys
+  }
   const forbidden = Elle.forbiddenBy(options.consistencyModels)
   const inTheEnd = [
     ...divergence(transactions, options),

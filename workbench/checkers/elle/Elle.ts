@@ -39,6 +39,7 @@
 import { Schema } from "effect"
 import * as Verdict from "../Verdict.ts"
 import { found } from "../findings/Finding.ts"
+import { kind } from "../../data/JsonValue.ts"
 import * as JepsenKeys from "../../record/JepsenKeys.ts"
 import {
   type AnomalyName,
@@ -53,6 +54,7 @@ import { type AnomalyCase, among, versionOf } from "./Explanation.ts"
 import { abortedReads, inconsistentReads, intermediateReads, lostUpdates } from "./ReadAnomalies.ts"
 import type { TransactionHistory } from "./Transaction.ts"
 import type { AmbiguousVersion } from "./Versions.ts"
+import { changed } from "./Warnings.ts"
 
 /** Finds all anomalies of a history, given its dependencies and the `cyclicVersions` found while ordering versions. */
 export const anomaliesOf = (
@@ -159,6 +161,22 @@ export const undecided = (
 ): Verdict.Verdict<Results> => {
   const anomaly = among([first, second], { kind: "duplicate-write", ...versionOf(history, version) })
   return Verdict.make({ validity: "unknown", error: anomaly.message }, { anomalies: [anomaly], warnings })
+}
+
+/**
+ * The verdict if a reply has a key of another JSON type than the keys of its request. Elle throws an exception for such
+ * a history (`assert-type-sanity`). Here it is invalid, since the reply proves a bug.
+ */
+export const ofChangedKeyTypes = ({ committed, keys }: TransactionHistory): Verdict.Verdict<Results> | undefined => {
+  const types = keys.values.map(kind)
+  const anomalies = (new Set(types).size > 1 ? committed : []).flatMap((transaction) => {
+    const asked = new Set(transaction.requested.map(({ key }) => types[key]))
+    const other = transaction.microOperations.find(({ key }) => asked.size > 0 && !asked.has(types[key]))
+    return other === undefined ? [] : changed(transaction, types[other.key])
+  })
+  return (
+    anomalies[0] && Verdict.make({ validity: false, anomalyTypes: [anomalies[0].name], anomalies: {} }, { anomalies })
+  )
 }
 
 export const explained = (cases: ReadonlyArray<AnomalyCase>): ReadonlyArray<Verdict.Anomaly> =>

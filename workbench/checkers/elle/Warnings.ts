@@ -26,11 +26,14 @@ import { requestedWriters, type Writers, writersOf, writesFollowReads } from "./
 export const changedTransactions = ({ committed }: TransactionHistory): ReadonlyArray<Anomaly> =>
   committed
     .filter((transaction) => !repeatsRequest(transaction, hasSameWrite))
-    .map((transaction) => {
-      const kind = repeatsRequest(transaction, hasSameKey) ? "changed-write" : "changed-transaction"
-      const [invocation, reply] = [transaction.invocation, entryOf(transaction)]
-      return among([transaction], { kind, asked: invocation.value, answered: reply.value }, [invocation, reply])
-    })
+    .map((transaction) => changed(transaction))
+
+/** The anomaly of a reply that differs from its request. `keyType` is the type of a key that the request lacks. */
+export const changed = (transaction: Transaction, keyType?: string): Anomaly => {
+  const kind = repeatsRequest(transaction, hasSameKey) ? "changed-write" : "changed-transaction"
+  const [invocation, reply] = [transaction.invocation, entryOf(transaction)]
+  return among([transaction], { kind, asked: invocation.value, answered: reply.value, keyType }, [invocation, reply])
+}
 
 type Match = (request: ReadonlyArray<unknown>, reply: ReadonlyArray<unknown>) => boolean
 

@@ -117,8 +117,9 @@ const changed = (meaning: string) => ({
   headline: "The reply changes the request.",
   isRoot: true as const,
   meaning,
-  sentence: ({ answered, asked }: { asked: unknown; answered: unknown }, { T }: Citations) =>
-    `${T(1)} was asked for as ${canonical(asked)} and came back as ${canonical(answered)}`
+  sentence: (facts: { asked: unknown; answered: unknown; keyType?: string | undefined }, { T }: Citations) =>
+    `${T(1)} was asked for as ${canonical(facts.asked)} and came back as ${canonical(facts.answered)}` +
+    (facts.keyType === undefined ? "" : `. A key became ${facts.keyType}, so Maelstrom cannot judge the run`)
 })
 
 const lostWrite = {
