@@ -33,7 +33,7 @@ export const defaultOptions: CheckOptions = {
  * - `validity`: whether the history satisfies the workload's promises, by Maelstrom's standard.
  * - `results`: the key figures.
  * - `anomalies`: if the verdict is not valid, the smallest set of operations that proves each problem.
- * - `warnings`: bugs that Maelstrom accepts. They make a run invalid only under `--strict`.
+ * - `warnings`: bugs that make a run invalid only under `--strict`. Maelstrom overlooks most of them.
  */
 export interface Verdict<out Results extends CheckerResults = CheckerResults> {
   readonly validity: Validity

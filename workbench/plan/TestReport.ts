@@ -76,7 +76,7 @@ const schemaOf = <Name extends string>(workload: Name, results: JepsenKeys.Resul
     results,
     limits: Schema.Array(LimitResult),
     strict: Schema.Boolean,
-    /** Findings that Maelstrom would let pass. They make the run invalid only if `strict`. */
+    /** Findings that make the run invalid only if `strict`. */
     warnings: Schema.Array(Evidence),
     /** Why the run is invalid. */
     anomalies: Schema.Array(Evidence),

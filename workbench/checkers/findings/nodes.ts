@@ -71,7 +71,11 @@ export const nodes = {
   refused: {
     headline: "A request was refused.",
     meaning: "A node refused requests, though no fault, value of a key or conflict of transactions gave it a reason.",
-    sentence: (facts: Failures) => failures(facts, "were refused")
+    sentence: (facts: Failures) =>
+      failures(facts, "were refused") +
+      (facts.f === "poll"
+        ? ". A poll includes its commit_offsets, and if a node refuses that commit, Maelstrom can fail the run with poll-skip"
+        : "")
   },
   "unknown-outcome": {
     headline: "A request has no known outcome.",
@@ -94,7 +98,8 @@ export const nodes = {
   "repeated-init-reply": {
     headline: "A node answered init twice.",
     meaning: "A node sent more than one reply to the same init, for instance from its handler and from its library.",
-    sentence: ({ count, node }: { node: string; count: number }) => `${node} answered one init ${count} times`
+    sentence: ({ count, node }: { node: string; count: number }) =>
+      `${node} answered one init ${count} times. Maelstrom often stops reading such a node, and then fails the test`
   },
   "unfinished-output": {
     headline: "A message is incomplete.",

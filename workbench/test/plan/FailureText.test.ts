@@ -9,7 +9,7 @@ import { explain } from "../support/explain/mistakes.ts"
 import { ok, type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
 /** The report and its lines for a history of two nodes whose entries are a second apart. */
-const judged = (workload: "lin-kv" | "unique-ids", strict: boolean, ...entries: ReadonlyArray<TinyEntry>) => {
+const judged = (workload: "kafka" | "lin-kv" | "unique-ids", strict: boolean, ...entries: ReadonlyArray<TinyEntry>) => {
   const options = TestOptions.make({ nodeCount: 2, concurrency: 2, seed: "1" })
   const plan = { challenge: null, workload, nodes: { kind: "layer", strategy: "x" }, options, limits: null, strict }
   const report = reportOf(plan as never, { history: tinyHistory(...entries), journal: [], originNanos: 0, logs: {} })
@@ -117,5 +117,16 @@ describe("a kind of request that is never answered again", () => {
     )
     assert.strictEqual(report.valid, !strict)
     assert.include(lines, "  note: No write was answered from 1 s to the end at n0: 3 timed out.")
+  })
+})
+
+describe("the warnings of a valid run", () => {
+  it("say that Maelstrom can fail a refused commit, and not that it accepts them", () => {
+    const poll = ok(0, "poll", [["poll", {}]])
+    const refused = failed(0, "poll", [["poll"]], ["precondition-failed", "another commit came first"])
+    const [title, heading, warning] = judged("kafka", false, ...poll, ...refused, ...poll).lines
+    assert.include(title, ": valid")
+    assert.strictEqual(heading, "  Warnings (only --strict fails on them):")
+    assert.match(warning!, /^ +warning: refused: .*commit_offsets.* Maelstrom can fail the run with poll-skip\.$/)
   })
 })

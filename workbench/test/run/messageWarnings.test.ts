@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { Body } from "../../../src/protocol/Message.ts"
+import { found } from "../../checkers/findings/Finding.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { JournalEntry } from "../../record/Journal.ts"
 import * as JudgedTest from "../../run/JudgedTest.ts"
@@ -159,6 +160,12 @@ describe("a second answer to init", () => {
     assert.deepStrictEqual(warningsOf([init("c0"), answer("c0"), answer("c0")]), [
       { kind: "repeated-init-reply", node: "n0", count: 2 }
     ]))
+
+  it("is said to stop Maelstrom often", () =>
+    assert.strictEqual(
+      `${found({ kind: "repeated-init-reply", node: "n0", count: 2 }).message}`,
+      "n0 answered one init 2 times. Maelstrom often stops reading such a node, and then fails the test."
+    ))
 
   it("is not confused with the answer after a restart, or with a second answer to another request", () => {
     const read = [sent(0, "c2", "n0", { type: "read", msg_id: 1 }), answer("c2", "read_ok"), answer("c2", "read_ok")]

@@ -33,7 +33,7 @@ export const Problems = ({ data: { strip, summary }, end }: { readonly data: Pag
       {warnings.length > 0 && (
         <details class="warnings" open={!isValid && anomalies.length === 0}>
           <summary>
-            Warnings: Maelstrom accepts these, <code>--strict</code> fails on them ({warnings.length})
+            Warnings: only <code>--strict</code> fails on them ({warnings.length})
           </summary>
           {warnings.map(card)}
         </details>

@@ -277,7 +277,7 @@ node.run()`
     assert.strictEqual(Conclusion.make(data).lead, lead)
   })
 
-  it.effect("that Maelstrom accepts although nodes lack a value says so", () =>
+  it.effect("that is valid although nodes lack a value says so", () =>
     Effect.gen(function* () {
       // The value misses only n2, and the last read is at another node.
       const operations = JSON.stringify([{ time: 0, client: 0, f: "broadcast", value: 7 }])
@@ -286,7 +286,7 @@ node.run()`
       assert.isTrue(data.summary.isValid)
       assert.strictEqual(conclusion.headline[0]!.text, "Valid, with a warning.")
       assert.isTrue(conclusion.headline.some(({ isBad }) => isBad))
-      assert.match(conclusion.lead, /Maelstrom accepts that; --strict does not\.$/)
+      assert.match(conclusion.lead, / Only --strict fails the run for that\.$/)
     })
   )
 
