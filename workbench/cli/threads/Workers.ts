@@ -7,7 +7,7 @@ import { type Nats, retryWhileAway } from "../../nats/Nats.ts"
 import type { NatsError } from "../../nats/NatsError.ts"
 import * as WorkQueue from "../../nats/WorkQueue.ts"
 import { fromText } from "../../data/ExactNumber.ts"
-import { TestPlan } from "../../plan/TestPlan.ts"
+import { LayerNodes, TestPlan } from "../../plan/TestPlan.ts"
 import * as Version from "../../plan/Version.ts"
 import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import type { SweepRecord } from "../../stored-runs/SweepRecord.ts"
@@ -152,9 +152,18 @@ export const remote = Effect.fn("Workers.remote")(function* ({ id, plan }: Pick<
 const patiently = <A>(request: Effect.Effect<A, NatsError, Nats>): Effect.Effect<A, CannotRun, Nats> =>
   Effect.mapError(retryWhileAway(request), CannotRun.because)
 
-/** Seeds of a plan to run, for a sweep. */
-export const Task = Schema.Struct({ sweep: Schema.String, plan: TestPlan, seeds: Seeds })
-export interface Task extends Schema.Schema.Type<typeof Task> {}
+/** A range of a sweep's seeds. */
+const Range = Schema.Struct({ sweep: Schema.String, seeds: Seeds })
+
+/**
+ * Seeds of a plan to run. Anyone who reaches the server can queue a task, so a plan must have built-in nodes. Any other
+ * plan is dropped in decoding, and leaves a bare range, which the worker answers with a problem.
+ */
+const Task = Schema.Union([
+  Schema.Struct({ ...Range.fields, plan: Schema.Struct({ ...TestPlan.fields, nodes: LayerNodes }) }),
+  Range
+])
+export type Task = typeof Task.Type
 
 /** The result of a task, or the reason why it has no result. */
 const Answer = Schema.Struct({
@@ -174,5 +183,4 @@ export const openQueues = Effect.fn("Workers.openQueues")(function* () {
 export const build = Version.unique.replaceAll(/[^\w-]+/g, "_")
 
 /** The name of a range and of its result, unique among all sweeps. */
-export const nameOf = ({ seeds: { first, last }, sweep }: Pick<Task, "seeds" | "sweep">): string =>
-  `${sweep}.${first}-${last}`
+export const nameOf = ({ seeds: { first, last }, sweep }: Task): string => `${sweep}.${first}-${last}`
