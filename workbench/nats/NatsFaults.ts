@@ -139,6 +139,9 @@ export const follow = Effect.fn("Faults.follow")(function* <A, Report, R>(
 /**
  * Adds the {@link links} that a test sets to the transport of a node. Lost messages are published on a subject for
  * observers, which see that they were sent.
+ *
+ * `countingRequests` counts the requests that the links report. It belongs around the node's outermost transport, which
+ * also carries the requests of clients that are not on the network.
  */
 export const makeTransport = Effect.fnUntraced(function* (
   cluster: ClusterName,
@@ -171,12 +174,17 @@ export const makeTransport = Effect.fnUntraced(function* (
     return Result.isSuccess(Result.flatMap(encodeMessage(message), (text) => Result.try(() => publish(text))))
   }
 
-  return Transport.of({
+  const countingRequests = (outermost: Transport["Service"]): Transport["Service"] => ({
+    ...outermost,
     run: (onMessage) =>
-      transport.run((message) => {
+      outermost.run((message) => {
         requests += isClient(message.src) && message.body.type !== Init.type ? 1 : 0
         return onMessage(message)
-      }),
+      })
+  })
+
+  const faulty = Transport.of({
+    run: transport.run,
     send: (message) =>
       Effect.suspend(() => {
         const copies = copiesOf(message)
@@ -191,6 +199,7 @@ export const makeTransport = Effect.fnUntraced(function* (
         : transport.sendUnsafe(message) && (copies === 1 || transport.sendUnsafe(message))
     }
   })
+  return { transport: faulty, countingRequests }
 })
 
 /** As in Maelstrom, the names of clients start with `c`. */

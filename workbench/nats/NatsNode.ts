@@ -47,13 +47,11 @@ export interface Extension<E, R> {
 export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never>(
   behaviour: NodeProgram.NodeLayer<E>,
   membership: Membership,
-  { prepare, wrap }: Extension<E2, R> = { prepare: () => Effect.void, wrap: Effect.succeed }
+  extension?: Extension<E2, R>
 ) {
   const { reconnections } = yield* Nats
   const start = Effect.gen(function* () {
-    const { replicas, transport: network, ...lease } = yield* join(membership, prepare)
-    const { isHeld, lost, node, observer } = lease
-    const transport = yield* Effect.raceFirst(wrap(network, lease), lost)
+    const { isHeld, lost, node, observer, replicas, transport } = yield* join(membership, extension)
     const stores = yield* Layer.build(NatsStores.layer(membership.cluster, observer)).pipe(
       Effect.provideService(Bucket.Replicas, replicas),
       Effect.updateService(Nats, (nats) => ({
@@ -77,7 +75,7 @@ export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never
 /** Joins a cluster, and returns the transport of the node that this process is until the scope closes. */
 export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
   { candidate, cluster, node }: Membership,
-  prepare: Extension<E, R>["prepare"] = () => Effect.void
+  { prepare, wrap }: Extension<E, R> = { prepare: () => Effect.void, wrap: Effect.succeed }
 ) {
   const { nodes, replicas } = yield* NatsCluster.join(cluster, candidate)
   if (node !== undefined && !nodes.includes(node)) {
@@ -96,13 +94,10 @@ export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
   const lease = yield* Lease.take(cluster, nodes, node).pipe(Effect.provideService(Bucket.Replicas, replicas))
   yield* Effect.raceFirst(prepare(lease.node), lease.lost)
   const network = whileHeld(lease, yield* NatsTransport.make(cluster, lease.node))
-  const transport = yield* NatsFaults.makeTransport(cluster, lease.node, network)
-  return {
-    ...lease,
-    replicas,
-    transport: yield* initialised(transport, lease.node, nodes),
-    lost: Effect.raceFirst(lease.lost, closed)
-  }
+  const { countingRequests, transport } = yield* NatsFaults.makeTransport(cluster, lease.node, network)
+  const lost = Effect.raceFirst(lease.lost, closed)
+  const wrapped = yield* Effect.raceFirst(wrap(yield* initialised(transport, lease.node, nodes), lease), lost)
+  return { ...lease, replicas, transport: countingRequests(wrapped), lost }
 })
 
 /** A transport that handles messages only after it is certain that no other process does, and sends none before. */
@@ -110,7 +105,7 @@ const whileHeld = ({ isHeld }: Lease.Lease, transport: Transport["Service"]): Tr
   const held = Effect.repeat(Effect.sleep("10 millis"), { until: isHeld })
   return {
     run: (onMessage) =>
-      transport.run((message) => (isHeld() ? onMessage(message) : Effect.andThen(held, onMessage(message)))),
+      transport.run((message) => (isHeld() ? onMessage(message) : Effect.flatMap(held, () => onMessage(message)))),
     send: (message) => Effect.suspend(() => (isHeld() ? transport.send(message) : Effect.void)),
     sendUnsafe: (message) => isHeld() && transport.sendUnsafe(message)
   }

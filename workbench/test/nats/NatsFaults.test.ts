@@ -25,7 +25,8 @@ describe.skipIf(!NatsServer.isInstalled)("the transport of a node under test", (
     Effect.gen(function* () {
       const { subscribe } = yield* Nats
       const [arrived, lost] = [yield* subscribe(subject(cluster, "to")), yield* subscribe(subject(cluster, "lost"))]
-      const { send, sendUnsafe } = yield* NatsFaults.makeTransport(cluster, n0, yield* NatsTransport.make(cluster, n0))
+      const { transport } = yield* NatsFaults.makeTransport(cluster, n0, yield* NatsTransport.make(cluster, n0))
+      const { send, sendUnsafe } = transport
       const set = (faults: NatsFaults.LinkFaults) =>
         NatsFaults.set(subject(cluster, "links", n0), NatsFaults.links, "a test", faults)
       const tell = (type: string) =>
@@ -59,7 +60,9 @@ describe.skipIf(!NatsServer.isInstalled)("the transport of a node under test", (
 
   it.live("reports the number of requests from clients", () =>
     Effect.gen(function* () {
-      const { run } = yield* NatsFaults.makeTransport(cluster, n0, yield* NatsTransport.make(cluster, n0))
+      const network = yield* NatsTransport.make(cluster, n0)
+      const { countingRequests, transport } = yield* NatsFaults.makeTransport(cluster, n0, network)
+      const { run } = countingRequests(transport)
       const received = yield* Queue.unbounded<string>()
       yield* Effect.forkScoped(run(({ body }) => Effect.sync(() => Queue.offerUnsafe(received, body.type))))
       const client = yield* NatsTransport.make(cluster, c1)

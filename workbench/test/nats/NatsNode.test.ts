@@ -142,6 +142,37 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     )
   )
 
+  it.live("hands a message to a node only after that node has renewed a lease that was uncertain", () =>
+    Effect.gen(function* () {
+      const nats = yield* Nats
+      let [reconnections, isSlow] = [0, false]
+      const request: typeof nats.request = (ask) =>
+        Effect.suspend(() => (isSlow ? Effect.delay(new Disconnected({ text: "slow" }), 10) : nats.request(ask)))
+      const { isHeld, transport } = yield* NatsNode.join({ cluster, candidate, node: n0 }).pipe(
+        Effect.provideService(Nats, { ...nats, request, reconnections: () => reconnections })
+      )
+      const hadLease = yield* Queue.unbounded<boolean>()
+      // Like a built-in node, this one begins to handle a message before it returns an effect.
+      const onMessage = () => {
+        Queue.offerUnsafe(hadLease, isHeld())
+        return Effect.void
+      }
+      yield* Effect.forkScoped(transport.run(onMessage))
+      assert.isTrue(yield* Queue.take(hadLease), "for the init")
+
+      isSlow = true
+      reconnections += 1
+      nats.connection.publish(
+        subject(cluster, "to", n0),
+        JSON.stringify({ src: "c1", dest: n0, body: { type: "add" } })
+      )
+      yield* nats.request((connection) => connection.flush())
+      yield* Effect.sleep("50 millis")
+      isSlow = false
+      assert.isTrue(yield* Queue.take(hadLease))
+    }).pipe(quietly)
+  )
+
   it.live("stops a node whose store has lost its last writes, and loses no write that is acknowledged later", () =>
     Effect.gen(function* () {
       const server = yield* NatsServer.NatsServer
