@@ -98,6 +98,36 @@ describe.skipIf(!NatsServer.isInstalled)("a supervised node", () => {
       }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
   )
 
+  it.live.each([
+    { how: "is killed", end: "kill -9 $$", isCutOff: false },
+    { how: "exits before its supervisor has reconnected", end: "exit 2", isCutOff: true }
+  ])("is not restarted if it $how after another process has taken its name", ({ end, isCutOff }) =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const nats = yield* Nats
+      const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-keep-" })
+      const program = `
+        printf . >> ${folder}/starts
+        while [ ! -e ${folder}/end ]; do sleep 0.02; done
+        if [ $(wc -c < ${folder}/starts) = 1 ]; then ${end}; fi`
+      // The connection returns once the supervisor has noticed its absence.
+      let isAway = false
+      const isConnected = () => {
+        const wasAway = isAway
+        isAway = false
+        return !wasAway
+      }
+      const kept = yield* Effect.forkScoped(Effect.provideService(keep(program), Nats, { ...nats, isConnected }))
+      yield* Effect.retry(fileSystem.stat(`${folder}/starts`), Schedule.spaced("20 millis"))
+      const candidate = { challenge: "1", strategy: "echo", build: "1", size: 1 }
+      yield* NatsNode.join({ cluster: ClusterName.make("test"), node: NodeId.make("n0"), candidate })
+      isAway = isCutOff
+      yield* fileSystem.writeFileString(`${folder}/end`, "")
+      assert.isTrue(yield* Fiber.join(kept))
+      assert.strictEqual(yield* fileSystem.readFileString(`${folder}/starts`), ".")
+    }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
+  )
+
   it.live("is abandoned if it cannot start at all, and a cluster without nodes fails", () =>
     Effect.gen(function* () {
       assert.isFalse(yield* keep("exit 2"))
