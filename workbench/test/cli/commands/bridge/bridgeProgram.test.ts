@@ -1,4 +1,4 @@
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs"
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
@@ -61,6 +61,20 @@ describe.skipIf(!NatsServer.isInstalled)("a program behind a bridge", () => {
       symlinkSync(process.execPath, `${folder}/bin/node`)
       yield* logs(yield* start(replacing("node"), { env }), /(n0 is up)/)
       assert.include((yield* old.ending).stderr, "another process is n0")
+    }).pipe(Effect.scoped, Effect.provide(layer))
+  )
+
+  it.live("ends its bridge, even if a child of the program keeps stdout open", () =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryDirectory
+      const env = { NATS_URL: (yield* NatsServer.NatsServer).url }
+      // The child leaves a file if the bridge still runs after a minute.
+      const child = `for _ in $(seq 600); do kill -0 $PPID || exit; sleep 0.1; done; touch ${folder}/outlived`
+      const program = `read init; (${child}) 2> /dev/null & echo last words`
+      const { code, stderr } = yield* run(["bridge", "--bin", "sh", "--nodes", "1", "--", "-c", program], env)
+      assert.isFalse(existsSync(`${folder}/outlived`))
+      assert.match(stderr, /last words[^]*sh has ended/)
+      assert.strictEqual(code, 2)
     }).pipe(Effect.scoped, Effect.provide(layer))
   )
 
