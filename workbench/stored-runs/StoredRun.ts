@@ -12,6 +12,7 @@ import { withIntegers } from "../data/ExactNumber.ts"
 import * as RaceReports from "../data/RaceReports.ts"
 import { refusalOfText } from "../data/versioned.ts"
 import { CannotRun, cannotRun, orMissing } from "../plan/CannotRun.ts"
+import { problemOfNames } from "../plan/test-flags/NodeFlags.ts"
 import { excessOfCluster, excessOfRun, historyOptions, type UsualFlags } from "../plan/test-flags/TestFlags.ts"
 import type { TestPlan } from "../plan/TestPlan.ts"
 import * as TestReport from "../plan/TestReport.ts"
@@ -115,7 +116,7 @@ export const repeatable = Effect.fn("StoredRun.repeatable")(function* (
         : `${file} is from a release that did not store flags: run the test again with glomers test ${challenge}`
     )
   }
-  yield* refuse(file, excessOfRun(plan.options))
+  yield* refuse(file, excessOfRun(plan.options) ?? problemOfNames(plan.options.nodeNames ?? []))
   return { file, plan, report }
 })
 

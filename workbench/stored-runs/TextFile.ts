@@ -1,4 +1,7 @@
-/** Reads whole text files that a user may have edited or replaced: in UTF-8 or UTF-16, and of a bounded size. */
+/**
+ * Reads and writes whole text files that a user may have edited or replaced. They are read in UTF-8 or UTF-16, and up
+ * to a bounded size.
+ */
 import { Console, Effect, FileSystem, Option, type PlatformError, Stream } from "effect"
 import { constants } from "node:buffer"
 import { getHeapStatistics } from "node:v8"
@@ -39,6 +42,15 @@ export const readOptional = (file: string): Effect.Effect<Option.Option<string>,
     Effect.tapErrorTag("CannotRun", ({ text }) => Console.error(`${text}; it is ignored`)),
     Effect.option
   )
+
+/** Writes a file of a stored run. A link in its place is replaced, because that link may lead out of the store. */
+export const write = Effect.fnUntraced(function* (file: string, text: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  if (Option.isSome(yield* Effect.option(fileSystem.readLink(file)))) {
+    yield* fileSystem.remove(file, { force: true })
+  }
+  yield* fileSystem.writeFileString(file, text)
+})
 
 /** The maximum size of a text whose reader needs `factor` times as much heap. It also fits into a string. */
 export const limitFor = (factor: number): { readonly bytes: number; readonly description: string } => {

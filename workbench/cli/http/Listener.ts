@@ -1,6 +1,6 @@
 /** Listens for HTTP requests on a port of this machine, and rejects requests from pages of other sites. */
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
-import { Effect, Layer, Predicate } from "effect"
+import { ByteSize, Effect, Layer, Predicate } from "effect"
 import { HttpRouter, HttpServer, HttpServerRequest, HttpServerResponse, type Headers } from "effect/http"
 import { createServer } from "node:http"
 import * as Net from "node:net"
@@ -22,6 +22,9 @@ export const serve = <A, E, R>(
     Layer.provide(HttpRouter.serve(Layer.merge(routes, access(host)), { disableListenLog: true, disableLogger: true })),
     Layer.provide(listen(host, port, free))
   )
+
+/** The size of the longest body of a request that a server reads. */
+export const maxBodySize = ByteSize.mebibytes(1)
 
 /** Whether an address can be reached only from this machine. */
 export const isLocal = (host: string): boolean => /^(127\.[\d.]+|::1|localhost)$/.test(host)

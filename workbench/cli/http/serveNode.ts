@@ -117,21 +117,18 @@ export const routes = (
   )
 }
 
-/** The maximum size of a message on NATS. */
-const longest = ByteSize.mebibytes(1)
-
 const answer = (client: LocalClient.LocalClient, type: string, request: HttpServerRequest.HttpServerRequest) =>
   Effect.gen(function* () {
     const text = yield* Effect.mapError(request.text, ({ reason }) =>
       reason._tag === "RequestParseError" && reason.reason === "BodyTooLarge"
-        ? refusal(new MalformedRequest({ text: `expected at most ${ByteSize.format(longest)}` }), 413)
+        ? refusal(new MalformedRequest({ text: `expected at most ${ByteSize.format(Listener.maxBodySize)}` }), 413)
         : refusal(new MalformedRequest({ text: "the request cannot be read" }))
     )
     const reply = Effect.flatMap(Effect.fromResult(parse(text)), (payload) => client.call(type, payload))
     return HttpServerResponse.jsonUnsafe(payloadOf(yield* Effect.mapError(reply, (error) => refusal(error))))
   }).pipe(
     Effect.catch((refused) => Effect.succeed(refused)),
-    Effect.provideService(HttpIncomingMessage.MaxBodySize, longest)
+    Effect.provideService(HttpIncomingMessage.MaxBodySize, Listener.maxBodySize)
   )
 
 /** The fields of a request; none without a body. Clients may not set the reserved keys of a message. */

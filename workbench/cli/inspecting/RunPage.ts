@@ -6,6 +6,7 @@ import * as PageFile from "../../pages/files/PageFile.ts"
 import { reportOf } from "../../plan/execute.ts"
 import { runner } from "../../plan/PackageManager.ts"
 import * as TestReport from "../../plan/TestReport.ts"
+import { quoted } from "../../plan/Text.ts"
 import type { TestRecord } from "../../run/TestProgram.ts"
 import * as TurningPoint from "../../search/TurningPoint.ts"
 import * as JepsenLog from "../../stored-runs/JepsenLog.ts"
@@ -32,7 +33,7 @@ export const make = Effect.fn("RunPage.make")(function* (run: StoredRun.StoredRu
       ...ReportPage.example(report, record),
       ...(Option.isSome(point) && { pinpoint: point.value }),
       files,
-      again: `${runner()} glomers replay ${name}`
+      again: `${runner()} glomers replay ${quoted([name])}`
     })
     return yield* PageFile.make(folder, summary, { ...own.options, ...record })
   }

@@ -44,10 +44,13 @@ export const summary = (
     ...(traffic && { traffic }),
     ...(plane && { plane }),
     ...(smallest && again !== undefined && { smallest: smallestOf(smallest, again) }),
-    ...(again?.endsWith(`/${TestReport.smallestFolder}`) && { whole: `../${PageData.fileName}` }),
+    ...(again !== undefined && ofSmallest.test(again) && { whole: `../${PageData.fileName}` }),
     ...surroundings
   }
 }
+
+/** Matches a command that ends with the folder of a smallest run, which may be in quotes. */
+const ofSmallest = new RegExp(`/${TestReport.smallestFolder}'?$`)
 
 /** The flags that differ from those of the challenge, or from Maelstrom's defaults. Long values are shortened. */
 const changedFlags = ({ challenge, nodes, options, strict }: TestReport.TestReport): ReadonlyArray<string> => {

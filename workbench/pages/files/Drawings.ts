@@ -1,8 +1,9 @@
 /** Writes drawings of a run beside its page, as SVG files for documents. */
-import { Effect, FileSystem } from "effect"
+import { Effect } from "effect"
 import type { History } from "../../record/History.ts"
 import * as ReportTable from "../../plan/ReportTable.ts"
 import type { TestReport } from "../../plan/TestReport.ts"
+import * as TextFile from "../../stored-runs/TextFile.ts"
 import * as Series from "../data/Series.ts"
 
 /** Every run with drawings has this file. */
@@ -17,7 +18,6 @@ export const filesOf = (report: TestReport): ReadonlyArray<string> =>
   report.valid ? [] : [...(proofIn(report) === undefined ? [] : ["messages.svg"]), latencyFile, "rate.svg"]
 
 export const write = Effect.fn("Drawings.write")(function* (folder: string, report: TestReport, history: History) {
-  const fileSystem = yield* FileSystem.FileSystem
   if (report.options === undefined) {
     return
   }
@@ -26,7 +26,7 @@ export const write = Effect.fn("Drawings.write")(function* (folder: string, repo
   const run = { ...report.options, history }
   const title = ReportTable.title(report)
   const proof = proofIn(report)
-  yield* fileSystem.writeFileString(`${folder}/${latencyFile}`, overTime(title, run, Series.latencies))
-  yield* fileSystem.writeFileString(`${folder}/rate.svg`, overTime(title, run, Series.rates))
-  yield* proof ? fileSystem.writeFileString(`${folder}/messages.svg`, messages(title, proof)) : Effect.void
+  yield* TextFile.write(`${folder}/${latencyFile}`, overTime(title, run, Series.latencies))
+  yield* TextFile.write(`${folder}/rate.svg`, overTime(title, run, Series.rates))
+  yield* proof ? TextFile.write(`${folder}/messages.svg`, messages(title, proof)) : Effect.void
 })

@@ -44,14 +44,17 @@ export const names = (
   }
   const usual = Option.match(nodeCount, { onNone: () => Option.getOrElse(nodes, () => []), onSome: nodeIds })
   const all = [...listed, ...usual, ...node]
-  const problem =
-    excessOfNames(all) ??
-    all.map(problemOf).find((text) => text !== undefined) ??
-    all.filter((name, index) => all.indexOf(name) !== index).map((name) => `two nodes are named ${name}`)[0]
+  const problem = problemOfNames(all)
   return problem === undefined
     ? Effect.succeedSome(all.map((name) => NodeId.make(name)))
     : Effect.fail(cannotRun(problem))
 }
+
+/** Returns the reason if a test cannot have nodes with these names. A node's name is also that of its log file. */
+export const problemOfNames = (all: ReadonlyArray<string>): string | undefined =>
+  excessOfNames(all) ??
+  all.map(problemOf).find((text) => text !== undefined) ??
+  all.filter((name, index) => all.indexOf(name) !== index).map((name) => `two nodes are named ${name}`)[0]
 
 /** Returns the reason if there are more names than `--node-count` allows. */
 export const excessOfNames = ({ length }: ReadonlyArray<string>): string | undefined =>

@@ -8,6 +8,7 @@ import { showPage } from "../../output/showPage.ts"
 import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
+import * as TextFile from "../../../stored-runs/TextFile.ts"
 import { openRun } from "../../inspecting/openRun.ts"
 import * as RunPage from "../../inspecting/RunPage.ts"
 
@@ -31,7 +32,7 @@ const written = Effect.fnUntraced(function* (folder: string, run: string) {
     if (Option.isNone(made)) {
       return yield* cannotRun(`${run} has no ${fileName}, and this program was not built with one`)
     }
-    yield* Effect.mapError(fileSystem.writeFileString(page, made.value), CannotRun.because)
+    yield* Effect.mapError(TextFile.write(page, made.value), CannotRun.because)
   }
 })
 

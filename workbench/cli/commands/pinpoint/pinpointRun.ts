@@ -1,5 +1,5 @@
 /** Searches a stored run for the moment at which it went wrong, prints it, and adds it to the report. */
-import { Clock, Console, Effect, FileSystem, Number, Option, Path, SubscriptionRef } from "effect"
+import { Clock, Console, Effect, Number, Option, Path, SubscriptionRef } from "effect"
 import { fileName } from "../../../pages/data/PageData.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
 import { maxFutures } from "../../../search/pinpoint.ts"
@@ -7,6 +7,7 @@ import * as ReportTable from "../../../plan/ReportTable.ts"
 import { isUnjudged, mainProblem } from "../../../plan/TestReport.ts"
 import { failureOf } from "../../../search/tryFuture.ts"
 import * as TurningPoint from "../../../search/TurningPoint.ts"
+import * as TextFile from "../../../stored-runs/TextFile.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
 import { cpuMillisOf } from "../../../world/guests/lockstep/Usage.ts"
 import * as ProgressLine from "../../output/ProgressLine.ts"
@@ -19,7 +20,6 @@ import * as RunPage from "../../inspecting/RunPage.ts"
 
 /** Prints the answer as text, or as a line of JSON. If it is interrupted, prints the best answer so far. */
 export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, run: name }: Input<typeof parameters>) {
-  const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
   const run = yield* openRun(name, { cleansUp: true })
   if (StoredRun.isOfMaelstrom(run)) {
@@ -93,9 +93,9 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, r
     )
   )
   yield* print(point)
-  yield* fileSystem.writeFileString(path.join(folder, TurningPoint.fileName), TurningPoint.encode(point))
+  yield* TextFile.write(path.join(folder, TurningPoint.fileName), TurningPoint.encode(point))
   const page = yield* RunPage.make(run, name)
-  yield* Option.isSome(page) ? fileSystem.writeFileString(path.join(folder, fileName), page.value) : Effect.void
+  yield* Option.isSome(page) ? TextFile.write(path.join(folder, fileName), page.value) : Effect.void
 }, Effect.scoped)
 
 /** The futures run on other threads, and their nodes may be child processes. */

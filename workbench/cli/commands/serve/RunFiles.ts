@@ -49,10 +49,10 @@ export const layer = HttpRouter.use(
   })
 )
 
-/** The requested path in the store, from the rest of the URL. */
+/** The requested path in the store, from the rest of the URL. A `#` is part of it, as it is for the static server. */
 const askedPath = HttpServerRequest.HttpServerRequest.use(({ url }) =>
   Effect.try({
-    try: () => decodeURIComponent(url.replace(/[?#].*/, "").replace(/^\/+/, "")),
+    try: () => decodeURIComponent(url.replace(/\?.*/, "").replace(/^\/+/, "")),
     catch: () => Refusal.invalid("That is not a valid path.")
   })
 )
@@ -110,17 +110,32 @@ const document = (title: string, body: string): HttpServerResponse.HttpServerRes
 
 const escaped = (text: string): string => text.replaceAll(/[&<>"]/g, (character) => `&#${character.codePointAt(0)};`)
 
-/** The files of a folder, compressed while they are sent. Links are omitted, as they may lead out of the store. */
+/** The relative paths of the files below a folder. Links are omitted: they may leave the store, or form a circle. */
+const filesIn = Effect.fnUntraced(function* (folder: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const files: Array<string> = []
+  const folders = [""]
+  for (const inner of folders) {
+    for (const { name, type } of yield* fileSystem.readDirectoryEntries(path.join(folder, inner))) {
+      if (type === "Directory") {
+        folders.push(path.join(inner, name))
+      } else if (type === "File") {
+        files.push(path.join(inner, name))
+      }
+    }
+  }
+  return files
+})
+
+/** The files of a folder, compressed while they are sent. */
 const archive = Effect.fnUntraced(function* (asked: string, folder: string) {
   const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
-  const names = yield* fileSystem
-    .readDirectory(folder, { recursive: true })
-    .pipe(Effect.mapError(() => Refusal.notFound(`folder ${asked}`)))
+  const names = yield* Effect.mapError(filesIn(folder), () => Refusal.notFound(`folder ${asked}`))
   const base = path.basename(folder)
   const bytes = Stream.fromIterable(names.toSorted()).pipe(
     Stream.mapEffect((name) => Effect.map(fileSystem.lstat(path.join(folder, name)), (info) => ({ name, ...info }))),
-    Stream.filter(({ type }) => type === "File"),
     Stream.map(({ mtime, name }) =>
       Zip.fileStream(`${base}/${name.replaceAll(path.sep, "/")}`, fileSystem.stream(path.join(folder, name)), {
         mtime: Option.getOrUndefined(mtime)

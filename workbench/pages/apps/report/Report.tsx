@@ -83,7 +83,7 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
         <footer class="muted">
           {files.length > 0 && "Beside this page: "}
           {files.map((file) => (
-            <a href={file}>{file}</a>
+            <a href={file.split("/").map(encodeURIComponent).join("/")}>{file}</a>
           ))}
           {data.shortened > 0 && (
             <p>

@@ -5,8 +5,8 @@ import * as Series from "../../../pages/data/Series.ts"
 import { messages, overTime } from "../../../pages/files/svg.ts"
 import * as TestOptions from "../../../run/TestOptions.ts"
 
-/** A colour of a terminal, and two more characters that XML forbids. */
-const text = "\u001b[31mred\u0000\uffff"
+/** A colour of a terminal, two more characters that XML forbids, and the end of a CDATA section. */
+const text = "\u001b[31mred\u0000\uffff]]>"
 
 const proof = {
   message: text,
@@ -20,5 +20,6 @@ it.each([
 ])("the picture of %s shows the characters that XML forbids as escapes", (_, draw) => {
   const svg = draw()
   assert.include(svg, String.raw`\u001b[31mred\u0000\uffff`)
+  assert.notInclude(svg, "uffff]]>")
   assert.notMatch(svg, /[^\P{Cc}\n\t]|\uffff/u)
 })

@@ -73,6 +73,7 @@ describe("glomers serve", () => {
         "/files/run/out/secret",
         "/files/run/results.json%00",
         "/files//secret",
+        "/files/run/results.json#/../out/secret",
         "/zip/..%2f",
         "/zip/run/out",
         "/api/run?path=..",
@@ -90,6 +91,48 @@ describe("glomers serve", () => {
       // Ends at once, also in the midst of a test.
       yield* server.signal("SIGINT")
       assert.strictEqual((yield* server.ending).code, 130)
+    }).pipe(Effect.scoped, Effect.provide(services))
+  )
+
+  it.live("packs only a run's own files, whatever links the run has", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const [store, outside] = [yield* temporaryDirectory, yield* temporaryDirectory]
+      yield* fileSystem.makeDirectory(`${store}/run/node-logs`, { recursive: true })
+      yield* fileSystem.writeFileString(`${store}/run/node-logs/n0.log`, "")
+      yield* fileSystem.writeFileString(`${outside}/secret`, "")
+      yield* fileSystem.symlink(outside, `${store}/run/out`)
+      yield* fileSystem.symlink(".", `${store}/run/circle`)
+      const { url } = yield* serve(store)
+      const archive = yield* act(() => fetch(`${url}/zip/run`).then((response) => response.text()))
+      assert.include(archive, "run/node-logs/n0.log")
+      assert.notMatch(archive, /secret|circle/)
+    }).pipe(Effect.scoped, Effect.provide(services))
+  )
+
+  it.live("refuses a new test whose body is larger than 1 MiB", () =>
+    Effect.gen(function* () {
+      const { url } = yield* serve(yield* temporaryDirectory)
+      const post = (length: number) =>
+        act(() => fetch(`${url}/api/tests`, { method: "POST", body: '{"arguments":["1"]}'.padEnd(length) }))
+      assert.deepStrictEqual([(yield* post(2 ** 20)).status, (yield* post(2 ** 20 + 1)).status], [200, 413])
+    }).pipe(Effect.scoped, Effect.provide(services))
+  )
+
+  it.live.skipIf(browserPath === undefined)("links to each file beside a report, whatever the file's name is", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const store = yield* temporaryDirectory
+      yield* Process.run(["test", "1", "--time-limit", "1", "--out", store])
+      yield* fileSystem.remove(`${store}/latest/report.html`)
+      yield* fileSystem.writeFileString(`${store}/latest/javascript:void(0)#1`, "")
+      const { url } = yield* serve(store)
+      const { page } = yield* open(`${url}/files/latest/report.html`)
+      const target = (hasText: string) => act(() => page.locator("footer a", { hasText }).getAttribute("href"))
+      assert.deepStrictEqual(
+        [yield* target("javascript"), yield* target("node-logs")],
+        ["javascript%3Avoid(0)%231", "node-logs/"]
+      )
     }).pipe(Effect.scoped, Effect.provide(services))
   )
 
