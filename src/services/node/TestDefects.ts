@@ -50,8 +50,17 @@ export const make = Effect.fnUntraced(function* (options: Options): Effect.fn.Re
       : printOnce("survived a defect. Fail on it with `strict: true`, or expect it with `onFailure`.", cause)
   }
 
+  /** The test's receiver runs in a fiber of the node, where its own failure would be lost. */
+  const receive: OnCause | undefined =
+    onFailure &&
+    ((...args) =>
+      Effect.catchCause(
+        Effect.suspend(() => onFailure(...args)),
+        (own) => (Cause.hasInterruptsOnly(own) ? Effect.interrupt : failTest(own))
+      ))
+
   return {
-    hooks: { onFailure: onFailure ?? onDefect, onHalt: onFailure ?? failTest, onWarning: print },
+    hooks: { onFailure: receive ?? onDefect, onHalt: receive ?? failTest, onWarning: print },
     onEnd: Effect.fnUntraced(function* (test, node) {
       if (Exit.isFailure(test)) {
         yield* printOnce("had a defect, and answered with error 13.", yield* Ref.get(answered))

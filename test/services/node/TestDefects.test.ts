@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, Layer } from "effect"
-import { TestNode } from "../../../src/index.ts"
+import { Cause, Effect, Exit, Fiber, Layer, Schedule, type Scope } from "effect"
+import { TestClock } from "effect/testing"
+import { TestNode, Timers } from "../../../src/index.ts"
 import { Echo } from "../../../src/protocol.ts"
 import { warnings } from "../../support/warnings.ts"
 
@@ -27,7 +28,7 @@ describe("the stack behind an error 13", () => {
       assert.deepStrictEqual([passed, printed.length], [false, 1])
       assert.match(
         printed[0],
-        /^n1 had a defect, and answered with error 13.\nTypeError: last\n.*TestDefects.test.ts\S*:9:/
+        /^n1 had a defect, and answered with error 13.\nTypeError: last\n.*TestDefects.test.ts\S*:10:/
       )
     })
   )
@@ -46,7 +47,7 @@ describe("a finalizer that dies", () => {
   it.effect("causes a warning, and fails not even a strict test", () =>
     Effect.map(outcomeOf(TestNode.start(layer, { strict: true }), Effect.succeed), ({ passed, printed }) => {
       assert.deepStrictEqual([passed, printed.length], [true, 1])
-      assert.match(printed[0], /^n1 had a defect as it stopped.\nTypeError: too late\n.*TestDefects.test.ts\S*:9:/)
+      assert.match(printed[0], /^n1 had a defect as it stopped.\nTypeError: too late\n.*TestDefects.test.ts\S*:10:/)
     })
   )
 
@@ -56,6 +57,33 @@ describe("a finalizer that dies", () => {
         Effect.andThen(node.end, Fiber.await(node.program))
       )
       assert.deepStrictEqual(outcome, { passed: true, printed: [] })
+    })
+  )
+})
+
+const errorOf = (test: Effect.Effect<unknown, unknown, Scope.Scope>): Effect.Effect<string> =>
+  Effect.map(Effect.exit(Effect.scoped(test)), (exit) => (Exit.isFailure(exit) ? Cause.pretty(exit.cause) : "passed"))
+
+describe.each([
+  {
+    way: "an assertion in its effect",
+    onFailure: () => Effect.sync(() => assert.fail("another defect"))
+  },
+  { way: "an assertion before its effect", onFailure: () => assert.fail("another defect") },
+  { way: "an error", onFailure: () => Effect.fail("another defect") as Effect.Effect<never> }
+])("an onFailure that fails with $way", ({ onFailure }) => {
+  it.effect("fails the test after the defect of a timer", () =>
+    Effect.gen(function* () {
+      const save = Timers.use((timers) => timers.recur("save", Schedule.spaced("1 second"), throwing("disk full")))
+      const start = TestNode.start(Layer.effectDiscard(save), { onFailure })
+      assert.include(yield* errorOf(Effect.andThen(start, TestClock.adjust("2 seconds"))), "another defect")
+    })
+  )
+
+  it.effect("fails the call whose handler has died", () =>
+    Effect.gen(function* () {
+      const start = TestNode.start(Echo.toLayer({ echo: () => throwing("disk full") }), { onFailure })
+      assert.include(yield* errorOf(Effect.flatMap(start, callTwice)), "another defect")
     })
   )
 })
