@@ -79,7 +79,7 @@ export interface RunningNode {
   /** Asks the node to shut down, as a deployment does. Missing for processes. */
   readonly stop?: Effect.Effect<void>
 
-  /** Restarts the node after a crash, with empty memory. It needs an `init` again. */
+  /** Restarts the node with empty memory, after crashing it if it runs or is paused. It needs an `init` again. */
   readonly restart: Effect.Effect<void, NodeFailed>
 
   /** Stops the node until {@link resume}. Its messages and timers wait. */

@@ -179,6 +179,31 @@ describe("InProcess", () => {
     )
   )
 
+  it.effect.each([
+    { steps: [] },
+    { steps: ["pause"] },
+    { steps: ["stop", "pause"] },
+    { steps: ["crash", "pause"] }
+  ] as const)(
+    "restarts without the work of its earlier start, and is not paused, after the steps $steps",
+    ({ steps }) =>
+      withNode(({ connect, init, network, node }) =>
+        Effect.gen(function* () {
+          yield* init
+          yield* Effect.forkChild(Effect.exit(connect(n0).call(Late, { millis: 200 })))
+          yield* Effect.sleep("5 millis")
+          yield* Effect.forEach(steps, (step) => node[step]!)
+          yield* node.restart
+          yield* init
+          yield* Effect.sleep("1 second")
+          assert.notInclude(
+            replies(network).map(({ body }) => body.type),
+            "late_ok"
+          )
+        })
+      )
+  )
+
   it.effect("queues messages while it is paused, and handles them in order afterwards", () =>
     withNode(({ connect, init, node, time }) =>
       Effect.gen(function* () {
