@@ -72,3 +72,13 @@ describe("a test with strict: true", () => {
     })
   )
 })
+
+it.effect.each([false, true])("an option that is undefined has the default of its test: strict is %s", (strict) =>
+  Effect.gen(function* () {
+    const settings = { workload: "echo", nodeCount: 2, timeLimit: "1 second", strict } as const
+    const missing = Object.fromEntries(["concurrency", "latency", "finalReads"].map((key) => [key, undefined]))
+    const { layer } = Object.values(find("1")!.strategies)[0]!
+    const { options } = yield* JudgedTest.run(layer, { ...settings, ...missing })
+    assert.deepStrictEqual(options, (yield* JudgedTest.run(layer, settings)).options)
+  })
+)

@@ -102,3 +102,8 @@ describe("TestOptions", () => {
     assert.isTrue(Exit.isFailure(Schema.decodeUnknownExit(TestOptions.TestOptions)(changed)))
   })
 })
+
+it("gives an option that is undefined its default", () => {
+  const missing = Object.keys({ ...TestOptions.defaults, nodeNames: [] }).map((key) => [key, undefined])
+  assert.deepStrictEqual(TestOptions.make(Object.fromEntries(missing)), TestOptions.make({}))
+})
