@@ -21,7 +21,7 @@ const variable = "GLOMERS_SEED"
 /** The seeds to run: the seed in the environment, or else the test's own seeds. */
 export const seeds = (own: number | ReadonlyArray<number | string>): ReadonlyArray<string> => {
   const only = process.env[variable]
-  if (only !== undefined) {
+  if (only !== undefined && only !== "") {
     return [only]
   }
   return typeof own === "number" ? Array.from({ length: own }, (_, index) => String(index + 1)) : own.map(String)

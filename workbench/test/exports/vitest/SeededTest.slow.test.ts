@@ -81,3 +81,45 @@ layer(resultsOf([prelude, cleaningUp, ...tests].join("\n"), "npx vitest run"), o
     )
   }
 )
+
+const ofSeeds = `
+import { Effect } from "effect"
+import { appendFileSync } from "node:fs"
+import { layer as echo } from "${root}/src/challenges/1-echo/echo.ts"
+import { it } from "${root}/workbench/exports/vitest.ts"
+
+const count = (name) => appendFileSync("runs", name + "\\n")
+for (const seeds of [0, [], NaN, 3]) {
+  const name = "seeds: [" + seeds + "]"
+  it.simulated(name, Effect.sync(() => count(name)), { seeds })
+}
+it.simulated.each(["a"])("calls %s", () => (count("calls a"), Effect.void), { seeds: 4 })
+it.simulated.each(["a", "b"])("simulated %# %$ %s", () => Effect.void)
+it.cluster.each(["a", "b"])("cluster %# %$ %s", echo, { size: 1 }, () => Effect.void)
+it.simulate.each(["a", "b"])("simulate %# %$ %s", echo, () => ({ workload: "echo", timeLimit: "3 seconds" }))
+`
+
+layer(resultsOf(ofSeeds, "GLOMERS_SEED= npx vitest run"), options)("the seeds and cases of a test", (it) => {
+  it.effect.each(["seeds: [0]", "seeds: []"])("skip a test that has no seeds: %s", (name) =>
+    Effect.map(resultOf(name), ({ status }) => assert.strictEqual(status, "skipped"))
+  )
+
+  it.effect("fail a test whose number of seeds is NaN", () =>
+    Effect.map(resultOf("seeds: [NaN]"), ({ errors }) =>
+      assert.deepStrictEqual(errors, ["seeds is NaN, expected a number or a list of seeds"])
+    )
+  )
+
+  it.effect("are not replaced by an empty GLOMERS_SEED", () =>
+    Effect.map(resultOf("seeds: [3]"), ({ runs }) => assert.strictEqual(runs, 3))
+  )
+
+  it.effect("call the function of it.simulated.each for each seed", () =>
+    Effect.map(resultOf("calls a"), ({ runs }) => assert.strictEqual(runs, 4))
+  )
+
+  it.effect.each(["simulated 1 2 b", "cluster 1 2 b", "simulate 1 2 b"])(
+    "fill the number of a case into its name: %s",
+    (name) => Effect.map(resultOf(name), ({ status }) => assert.strictEqual(status, "passed"))
+  )
+})

@@ -4,11 +4,13 @@ import { Cause, Config, Effect, Exit, FileSystem, Layer, Schema, type Scope } fr
 import { findStrategy } from "../../../../src/challenges/Challenge.ts"
 import { find } from "../../../../src/challenges/registry.ts"
 import manifest from "../../../../package.json" with { type: "json" }
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { Counter, Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as cluster from "../../../exports/vitest/cluster.ts"
 import * as FailedTest from "../../../exports/vitest/FailedTest.ts"
 import * as simulate from "../../../exports/vitest/simulate.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
+import * as Intervention from "../../../world/faults/Intervention.ts"
 
 /** A counter that sends nothing to other nodes. */
 const lonely = Counter.toLayer(
@@ -187,5 +189,35 @@ describe.each([
     { name: "restartWith", test: cluster.run(lonely, options, (all) => all.restartWith(all.nodes[0], broken), context) }
   ])("shows its cause under $name", ({ test }) =>
     Effect.map(failureOf(test), ({ message }) => assert.match(message, shown))
+  )
+})
+
+describe("the names in the interventions of it.simulate", () => {
+  const echo = Echo.toLayer({ echo: Effect.succeed })
+  const settings = { workload: "echo", nodeCount: 3, timeLimit: "3 seconds", seed: "3" } as const
+
+  it.live.each([
+    ["1 crash n3, 2 restart n3", "n3"],
+    ["1 cut n0 lin_kv", "lin_kv"],
+    ["1 cut n0 cache", "cache"],
+    ["1 pause c1", "c1"],
+    ["lose n3 n0 1", "n3"]
+  ] as const)("are refused if a node does not exist, in a text and in a list: %s", ([text, name]) =>
+    Effect.forEach([text, Intervention.parseOrThrow(text)], (interventions) =>
+      Effect.map(failureOf(simulate.run(echo, { ...settings, interventions }, context)), ({ message }) =>
+        assert.include(message, `interventions names ${name}, expected one of n0, n1, n2, `)
+      )
+    )
+  )
+
+  it.live("may be those of a client, a store, and a node with a name of its own", () =>
+    Effect.gen(function* () {
+      const chosen = {
+        nodeNames: [NodeId.make("east")],
+        nodeCount: 1,
+        interventions: "1 cut east c1, 2 cut east lin-kv"
+      }
+      assert.isTrue(yield* Effect.isSuccess(simulate.run(echo, { ...settings, ...chosen }, context)))
+    })
   )
 })

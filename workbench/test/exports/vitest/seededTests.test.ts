@@ -1,6 +1,7 @@
 import { Cause, Clock, Duration, Effect, Exit, Fiber, Layer, Random } from "effect"
 import { Broadcast } from "glomers/protocol"
 import { assert, describe, it } from "glomers/vitest"
+import { expect } from "vitest"
 import { layer } from "../../../../examples/gossip.ts"
 import { run } from "../../../exports/vitest/simulated.ts"
 
@@ -60,6 +61,10 @@ describe("tests with seeds", () => {
       yield* Effect.sleep("1 second")
       assert.deepStrictEqual(yield* two.call(Broadcast.read, {}), { messages: [message] })
     })
+  )
+
+  it.simulated.each([1])("keep an escaped placeholder in their name: %%#", () =>
+    Effect.sync(() => assert.match(expect.getState().currentTestName!, /#$/))
   )
 
   it.simulated.each([1, 2])("take cases: %i", (millis) =>
