@@ -282,9 +282,11 @@ const sentences = (links: ReadonlyArray<Link>, how: string, mutual: boolean): Re
     })
 }
 
-/** The names of faults that began but never struck a node or a link, in order. */
-export const idleFaults = (history: History): ReadonlyArray<string> => {
+/** The names of faults that began, or are among the `asked` faults, but never struck a node or a link. */
+export const idleFaults = (history: History, asked: ReadonlyArray<string> = []): ReadonlyArray<string> => {
   const begun = history.filter(({ f, process }) => process === "nemesis" && f.startsWith("start-"))
   const byName = Map.groupBy(begun, ({ f }) => f.slice("start-".length))
-  return [...byName].flatMap(([name, entries]) => (entries.some(({ value }) => isStrike(value)) ? [] : name))
+  return [...new Set([...byName.keys(), ...asked])].filter(
+    (name) => byName.get(name)?.some(({ value }) => isStrike(value)) !== true
+  )
 }

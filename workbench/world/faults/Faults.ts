@@ -180,10 +180,16 @@ export const makeInterventions = <E>(
   const ends = new Map<string, NodeAction>()
   /** For each node, the nodes whose messages do not reach it. */
   const cut = new Map<NodeId, ReadonlyArray<NodeId>>()
+  const timed = interventions.filter((each) => "seconds" in each)
+  /** The interventions that have begun or ended a fault. */
+  const effective = new Set<object>()
 
   /** Ends the current cut, and begins a new cut with the changed links. Without nodes, all links are healed. */
-  const performOnLinks = Effect.fnUntraced(function* ({ nodes: [one, other], what }: Omit<Action, "seconds">) {
+  const performOnLinks = Effect.fnUntraced(function* (intervention: Omit<Action, "seconds">) {
+    const { what } = intervention
+    const [one, other] = intervention.nodes
     if (cut.size > 0) {
+      effective.add(intervention)
       yield* faults.heal("cut")
     }
     if (one === undefined) {
@@ -197,6 +203,7 @@ export const makeInterventions = <E>(
       setLink(one, id, what !== "heal")
     }
     if (cut.size > 0) {
+      effective.add(intervention)
       yield* faults.cut("cut", other === undefined ? one : `${one} ${other}`, () => Object.fromEntries(cut))
     }
   })
@@ -217,10 +224,11 @@ export const makeInterventions = <E>(
     if (node === undefined) {
       return
     }
-    const { fault, part, ...action } = ofNodes[what]
-    const name = `${fault}-${node.id}`
+    const { part, ...action } = ofNodes[what]
+    const name = nameOf(intervention)
     if (!("undo" in action)) {
       if (ends.delete(name)) {
+        effective.add(intervention)
         // If the main phase ends before the restarted node is ready, keep the fault so that healing restarts the node.
         yield* Effect.onError(faults.release(name, what), () => Effect.sync(() => ends.set(name, what)))
       }
@@ -233,6 +241,9 @@ export const makeInterventions = <E>(
       clock: node.setClock !== undefined
     }
     const isStruck = canStrike[part] && !ends.has(name)
+    if (isStruck) {
+      effective.add(intervention)
+    }
     if (isStruck && action.undo !== "never") {
       ends.set(name, action.undo)
     }
@@ -250,7 +261,6 @@ export const makeInterventions = <E>(
     /** Carries out the interventions at their times, counted from now. */
     run: Effect.gen(function* () {
       const beganNanos = yield* nowNanos
-      const timed = interventions.filter((each) => "seconds" in each)
       const inTime = (each: Action | Skew) =>
         Effect.flatMap(sleepUntil(beganNanos + each.seconds * 1e9), () => perform(each))
       yield* Effect.forEach(timed, inTime, { concurrency: "unbounded", discard: true })
@@ -264,9 +274,16 @@ export const makeInterventions = <E>(
         concurrency: "unbounded",
         discard: true
       })
-    })
+    }),
+
+    /** The interventions at chosen times that have neither begun nor ended a fault so far. */
+    idle: (): ReadonlyArray<Intervention> => timed.filter((each) => !effective.has(each))
   }
 }
+
+/** The name under which the history records the fault that an intervention begins or ends, such as `crash-n0`. */
+export const nameOf = ({ nodes, what }: Action | Skew): string =>
+  what in ofNodes ? `${ofNodes[what as NodeAction].fault}-${nodes[0]}` : "cut"
 
 /** Loses, delays and repeats the chosen messages on this network from now on. */
 export const chooseFates = (

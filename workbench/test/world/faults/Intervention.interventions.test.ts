@@ -166,6 +166,22 @@ describe("an intervention", () => {
     })
   )
 
+  it.effect.each([
+    ["3 crash n0", ["3 crash n0"]],
+    ["1 cut n0 n1, 3 cut n1 n2", ["3 cut n1 n2"]],
+    ["1 skew n0 5, 3 correct n0", ["3 correct n0"]],
+    ["1 crash seq-kv, 1 pause seq-kv", ["1 crash seq-kv", "1 pause seq-kv"]],
+    ["1 restart n0, 1 heal", ["1 restart n0", "1 heal"]],
+    ["0.5 crash n0, 1 crash-for-good n0", ["1 crash-for-good n0"]],
+    ["0.5 crash n0, 1 pause n0", ["pause-n0"]],
+    ["0 cut n0 seq-kv, 0.2 heal, 0.4 crash n0, 0.6 restart n0, 1 skew n1 5, 1.2 correct n1, 1.4 pause n2", []]
+  ] as const)("is reported if it changes nothing in a run of two seconds: %s", ([interventions, idle]) =>
+    Effect.gen(function* () {
+      const plan = yield* planOf({ challenge: "4", flags: { interventions, nemesis: "", "time-limit": "2" } })
+      assert.deepStrictEqual(reportOf(plan, yield* execute(plan)).idleFaults, idle)
+    })
+  )
+
   it.effect("drops messages in one direction only", () =>
     Effect.gen(function* () {
       const { history } = yield* run("1 drop n0 n1, 2 heal")

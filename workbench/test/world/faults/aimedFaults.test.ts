@@ -79,6 +79,18 @@ describe("an aimed fault", () => {
     })
   )
 
+  it.effect.each(["primaries", "new-primary", "replier"] as const)("begins even in a short run, with %s", (target) =>
+    Effect.gen(function* () {
+      const short = { timeLimit: "2 seconds", nemesisInterval: "10 seconds", recovery: "0 seconds" } as const
+      for (const kind of ["partition", "pause", "crash", "crash-for-good"] as const) {
+        for (const seed of ["0", "1", "2"]) {
+          const { history } = yield* raft({ ...short, nemesis: [kind], nemesisTargets: [target], seed })
+          assert.isNotEmpty(periods(history), `${kind}, seed ${seed}`)
+        }
+      }
+    })
+  )
+
   it.effect("leaves a run valid in which no cas found its value", () =>
     Effect.gen(function* () {
       const operations = [

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { Operation } from "../../../record/History.ts"
 import { idleFaults } from "../../../record/FaultsInForce.ts"
+import { withoutEffect } from "../../../world/faults/withoutEffect.ts"
 
 const history = (...entries: ReadonlyArray<readonly [f: string, value: unknown]>): ReadonlyArray<Operation> =>
   entries.map(([f, value], index) => ({ index, time: index, type: "info", process: "nemesis", f, value }))
@@ -20,6 +21,11 @@ describe("IdleFaults", () => {
       idleFaults(history(...idlePartition, ["start-crash", "one"], ["start-crash", ["crashed", []]])),
       ["partition", "crash"]
     )
+  })
+
+  it("names a fault that was asked for and never began", () => {
+    const crash = history(["start-crash", "one"], ["start-crash", ["crashed", ["n0"]]])
+    assert.deepStrictEqual(withoutEffect(["crash", "pause", "partition-one-way"], crash, []), ["pause", "partition"])
   })
 
   it.each([
