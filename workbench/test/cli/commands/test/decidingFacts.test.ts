@@ -55,12 +55,12 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers", (it) => {
 
   it.effect("names no node if the messages contradict its guess", () =>
     Effect.gen(function* () {
-      const { run } = yield* test("shares-one-register", "lin-kv --time-limit 20 --concurrency 4")
+      const { run } = yield* test("shares-one-register", "lin-kv --time-limit 20 --concurrency 2 --seed 1")
       rmSync(`${run}/results.json`)
       const { stderr, stdout } = yield* invoke(["check", run, "-w", "lin-kv"])
       assert.notMatch(stdout, /\bn\d\b/)
       assert.include(stderr, "its messages are ignored: pass --node-count and --concurrency")
-      const told = yield* invoke(["check", run, "-w", "lin-kv", "--node-count", "3", "--concurrency", "4"])
+      const told = yield* invoke(["check", run, "-w", "lin-kv", "--node-count", "3", "--concurrency", "2"])
       assert.match(told.stdout, /No read was answered from \S+ s to the end at n1:/)
     })
   )

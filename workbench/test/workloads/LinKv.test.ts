@@ -1,0 +1,36 @@
+import { assert, describe, it } from "@effect/vitest"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { workload } from "../../workloads/LinKv.ts"
+import type { WorkloadOptions } from "../../workloads/Workload.ts"
+import * as Seeds from "../../world/time/Seeds.ts"
+
+/** The number of clients that write, and the number of clients that read, if each begins a hundred operations. */
+const roles = (nodeCount: number, concurrency: number) => {
+  const nodeIds = Array.from({ length: nodeCount }, (_, index) => NodeId.make(`n${index}`))
+  const options = { nodeIds, concurrency } as unknown as WorkloadOptions
+  const generator = workload.generator(options, Seeds.random("1", "generator"))
+  const clients = Array.from({ length: concurrency }, (_, client) =>
+    Array.from({ length: 100 }, () => generator.next(client)!.f)
+  )
+  const count = (f: string) => clients.filter((functions) => functions.some((each) => each === f)).length
+  return { writers: count("cas"), readers: count("read") }
+}
+
+describe("the clients of lin-kv", () => {
+  it("include two writers and a reader, whenever there are two clients and two nodes", () => {
+    for (let nodeCount = 2; nodeCount <= 12; nodeCount++) {
+      for (let concurrency = 2; concurrency <= 2 * nodeCount + 1; concurrency++) {
+        const { readers, writers } = roles(nodeCount, concurrency)
+        assert.isTrue(writers >= 2 && readers >= 1, `${nodeCount} nodes, ${concurrency} clients`)
+      }
+    }
+  })
+
+  it("either read or write if each node has two clients, as in Jepsen", () => {
+    assert.deepStrictEqual(roles(3, 6), { writers: 3, readers: 3 })
+  })
+
+  it("do not all write in a large group, whose concurrent writes would slow the checker", () => {
+    assert.deepStrictEqual(roles(25, 25), { writers: 12, readers: 13 })
+  })
+})
