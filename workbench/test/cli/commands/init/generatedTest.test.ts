@@ -38,6 +38,21 @@ export const layer = Counter.toLayer(Effect.gen(function* () {
   }
 }))`
 
+/** Keeps a total for each node, and adds without a lock, so only two additions at one node can lose an update. */
+const losesOwnUpdates = `
+import { Effect, Option, Schema } from "effect"
+import { LinKv, Node } from "glomers"
+import { Counter } from "glomers/protocol"
+export const layer = Counter.toLayer(Effect.gen(function* () {
+  const { id, nodeIds } = yield* Node
+  const totals = (yield* LinKv).collection({ key: Schema.String, value: Schema.Int })
+  const total = (key) => Effect.map(totals.readOption(key), Option.getOrElse(() => 0))
+  return {
+    add: ({ delta }) => Effect.flatMap(total(id), (old) => Effect.as(totals.write(id, old + delta), {})),
+    read: () => Effect.map(Effect.forEach(nodeIds, total), (all) => ({ value: all.reduce((sum, each) => sum + each) }))
+  }
+}))`
+
 /** Its ids are unique only if all nodes share the variable of the module. */
 const countsInModule = `
 import { Effect } from "effect"
@@ -155,6 +170,15 @@ layer(NodeServices.layer, { excludeTestServices: true })("the test of a new proj
       const output = yield* npmTest(yield* project(id, node === undefined ? {} : { "node.ts": node }))
       assert.include(output, ` is not valid\n  ${finds}`)
       assert.match(output, /Tests +1 failed \(1\)/)
+    })
+  )
+
+  it.effect("names a command that finds a race between two requests to one node", () =>
+    Effect.gen(function* () {
+      const folder = yield* project("4", { "node.ts": losesOwnUpdates })
+      const [, command] = /npx glomers (.*)/.exec(readFileSync(`${folder}/node.test.ts`, "utf8"))!
+      const { output } = yield* ending({}, folder, inject("executable"), ...command!.split(" "))
+      assert.include(output, "final-read-unacceptable")
     })
   )
 
