@@ -220,7 +220,7 @@ describe("a node in JavaScript", () => {
       })
       const error = yield* Effect.flip(Simulation.run({ program }, { size: 3 }, () => Effect.sleep("1 minute")))
       assert.match(error.message, /^n1 ended: TypeError: out of milk, /)
-      assert.match(error.log.join("\n"), /TypeError: out of milk\n +at fail/)
+      assert.match(error.log.join("\n"), /TypeError: out of milk\n +at Object\.fail/)
     })
   )
 
