@@ -29,7 +29,7 @@ export const make = (data: PageData): Conclusion => {
           ? Moment.headline(had.length, nodes.length)
           : [{ text: Finding.headline(problem), isBad: true }])
       ],
-      lead: `${Finding.lead(problem)}${isValid ? " Only --strict fails the run for that." : ""}`,
+      lead: `${Finding.lead(problem)}${isValid ? " Here, only --strict fails the run for that." : ""}`,
       moment: lacked.length > 0 ? Moment.ending(nodes, had) : {}
     }
   }

@@ -286,7 +286,7 @@ node.run()`
       assert.isTrue(data.summary.isValid)
       assert.strictEqual(conclusion.headline[0]!.text, "Valid, with a warning.")
       assert.isTrue(conclusion.headline.some(({ isBad }) => isBad))
-      assert.match(conclusion.lead, / Only --strict fails the run for that\.$/)
+      assert.match(conclusion.lead, / Here, only --strict fails the run for that\.$/)
     })
   )
 
