@@ -67,6 +67,28 @@ describe("the count of a sweep", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
+  it.effect.each([1, 2, 4, 8, 16])("resumes just after its ranges have grown, with %i ranges in progress", (capacity) =>
+    Effect.gen(function* () {
+      const sizes = [...record.sizes, { first: 9, size: 2 }]
+      const first = { first: 1, last: 1 }
+      const begun = { ...record, sizes, done: [first], tally: resultOf(first).counted.tally }
+      const folder = yield* SweepRecord.makeFolder(yield* temporaryDirectory, begun)
+      const waiting: Array<Seeds> = []
+      const workers: Workers = {
+        capacity: () => capacity,
+        give: (seeds) => Effect.sync(() => waiting.push(seeds)),
+        results: () =>
+          Effect.sync(() => {
+            assert.isNotEmpty(waiting, "the sweep waits for a result, but no range is in progress")
+            return { results: [resultOf(waiting.shift()!)], confirmed: Effect.void }
+          }),
+        finished: Effect.void
+      }
+      const { done, tally } = yield* countAll(folder, begun, workers, nothing)
+      assert.deepStrictEqual([done, tally.runs, tally.valid], [[record.seeds], 1000, 1000 - 142])
+    }).pipe(Effect.provide(NodeServices.layer))
+  )
+
   it.effect("acknowledges results only once they are written, and resumes from there", () =>
     Effect.gen(function* () {
       const folder = yield* SweepRecord.makeFolder(yield* temporaryDirectory, record)
