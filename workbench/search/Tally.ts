@@ -230,8 +230,15 @@ export const Counted = Schema.Struct({
 })
 export interface Counted extends Schema.Schema.Type<typeof Counted> {}
 
-/** Runs a plan with all seeds of a range. Fails with `CannotRun` unless it runs in simulated time. */
-export const countSeeds = Effect.fn("countSeeds")(function* (plan: TestPlan, { first, last }: Seeds) {
+/**
+ * Runs a plan with all seeds of a range, and passes each seed to `onSeed` before its run. Fails with `CannotRun` unless
+ * the plan runs in simulated time.
+ */
+export const countSeeds = Effect.fn("countSeeds")(function* (
+  plan: TestPlan,
+  { first, last }: Seeds,
+  onSeed?: (seed: number) => void
+) {
   if (!isSimulated(plan.nodes)) {
     return yield* cannotRun("only nodes in simulated time are run with many seeds")
   }
@@ -241,6 +248,7 @@ export const countSeeds = Effect.fn("countSeeds")(function* (plan: TestPlan, { f
   const survived: Array<Survived> = []
   const isNewRemark = LibraryLog.makeIsNew()
   for (let seed = first; seed <= last; seed++) {
+    onSeed?.(seed)
     const outcome = yield* runSeed(withSeed(plan, seed))
     if (!isValid(outcome)) {
       const names = findings(outcome).map(({ name }) => name)

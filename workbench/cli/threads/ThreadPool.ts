@@ -25,7 +25,7 @@ import * as WorkerThreads from "node:worker_threads"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { maxBytes } from "../../world/guests/Limits.ts"
 import { NodeFailed } from "../../world/hosts/NodeHost.ts"
-import { TestPlan } from "../../plan/TestPlan.ts"
+import { TestPlan, withSeed } from "../../plan/TestPlan.ts"
 import { Line, RunFailed, type TestReport } from "../../plan/TestReport.ts"
 import { Future } from "../../world/time/Seeds.ts"
 import { Progress } from "../../run/TestProgram.ts"
@@ -85,17 +85,21 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
 ): Effect.fn.Return<ThreadPool, never, Scope.Scope> {
   const threads = yield* Pool.make({ acquire: start, size })
 
-  /** Makes a call for a plan. An interruption ends the thread at once, unless the call `cleansUp` at that moment. */
+  /**
+   * Makes a call for a plan. An interruption ends the thread at once, unless the call `cleansUp` at that moment. If the
+   * call `hasManySeeds`, a failure names the seed that the thread was running.
+   */
   const call = <A, E>(
     plan: TestPlan,
     make: (client: Thread["client"]) => Effect.Effect<A, E | RpcClientError>,
-    cleansUp: () => boolean = () => false
+    { cleansUp = (): boolean => false, hasManySeeds = false } = {}
   ): Effect.Effect<A, Exclude<E, RpcClientError> | CannotRun | RunFailed> =>
     Effect.gen(function* () {
       const thread = yield* Pool.get(threads)
       const ended = Effect.andThen(thread.terminate, Pool.invalidate(threads, thread))
+      const running = (): TestPlan => (hasManySeeds ? withSeed(plan, thread.seed[0]!) : plan)
       const result = Effect.catchIf(make(thread.client), isClientError, (error) =>
-        thread.isOutOfMemory() ? Effect.andThen(ended, Effect.fail(outOfMemory(plan, thread))) : Effect.die(error)
+        thread.isOutOfMemory() ? Effect.andThen(ended, Effect.fail(outOfMemory(running(), thread))) : Effect.die(error)
       )
       if (plan.nodes.kind === "process") {
         return yield* result
@@ -106,7 +110,7 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
       }
       const value = yield* Effect.raceFirst(
         untilEnd,
-        Effect.mapError(stuck(thread), (failed) => RunFailed.because(plan, failed, true))
+        Effect.mapError(stuck(thread), (failed) => RunFailed.because(running(), failed, true))
       )
       if (yield* needsReplacing(thread)) {
         yield* Pool.invalidate(threads, thread)
@@ -123,9 +127,9 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
             plan,
             ({ follow }) => resultOf(follow({ plan, output }), isReport, progress),
             // A run that is being shrunk is stored when it is interrupted.
-            () => SubscriptionRef.getUnsafe(progress).smallest !== undefined
+            { cleansUp: () => SubscriptionRef.getUnsafe(progress).smallest !== undefined }
           ),
-    count: (plan, seeds) => orCannotRun(call(plan, ({ count }) => count({ plan, seeds }))),
+    count: (plan, seeds) => orCannotRun(call(plan, ({ count }) => count({ plan, seeds }), { hasManySeeds: true })),
     explore: (plan, bounds, progress) =>
       orCannotRun(call(plan, ({ explore }) => resultOf(explore({ plan, bounds }), isExplored, progress))),
     future: (plan, failure, future) =>
@@ -264,6 +268,12 @@ export const ownCounts = (): Int32Array => {
   return shared instanceof SharedArrayBuffer ? new Int32Array(shared) : newCounts()
 }
 
+/** On a thread of a pool: shares the seed that it is about to run, since a blocked thread could not report it later. */
+export const shareSeed = (seed: number): void => {
+  const shared: Float64Array = WorkerThreads.workerData.seed
+  shared[0] = seed
+}
+
 const newCounts = (): Int32Array<SharedArrayBuffer> => new Int32Array(new SharedArrayBuffer(1024))
 
 interface Watched {
@@ -276,10 +286,11 @@ type Thread = Effect.Success<typeof start>
 
 const start = Effect.gen(function* () {
   const watched = newCounts()
+  const seed = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT))
   const workers: Array<WorkerThreads.Worker> = []
   let ranOutOfMemory = false
   const spawn = () => {
-    const worker = startThread({ argv: ["thread"], workerData: { watched: watched.buffer } })
+    const worker = startThread({ argv: ["thread"], workerData: { watched: watched.buffer, seed } })
     worker.on("error", (error) => {
       ranOutOfMemory = isOutOfMemory(error)
     })
@@ -297,7 +308,7 @@ const start = Effect.gen(function* () {
   const terminate = Effect.promise(() => Promise.all(workers.map((worker) => worker.terminate())))
 
   const usage = usageOf(() => workers[0]!)
-  return { client, terminate, watched, usage, isOutOfMemory: () => ranOutOfMemory }
+  return { client, terminate, watched, seed, usage, isOutOfMemory: () => ranOutOfMemory }
 })
 
 const isOutOfMemory = (error: NodeJS.ErrnoException): boolean => error.code === "ERR_WORKER_OUT_OF_MEMORY"

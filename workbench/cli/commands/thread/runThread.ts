@@ -14,12 +14,12 @@ import * as RunPage from "../../inspecting/RunPage.ts"
 import * as TestRun from "../../testing/TestRun.ts"
 import { withPrograms } from "../../testing/withPrograms.ts"
 import { countSeeds } from "../../../search/Tally.ts"
-import { ownCounts, TestRpcs } from "../../threads/ThreadPool.ts"
+import { ownCounts, shareSeed, TestRpcs } from "../../threads/ThreadPool.ts"
 
 const handlers = TestRpcs.toLayer({
   run: ({ output, plan }) => TestRun.run(plan, output),
   follow: ({ output, plan }) => following(notStarted, (progress) => TestRun.run(plan, output, progress)),
-  count: ({ plan, seeds }) => withPrograms({})(countSeeds(plan, seeds)),
+  count: ({ plan, seeds }) => withPrograms({})(countSeeds(plan, seeds, shareSeed)),
   future: ({ failure, future, plan }) => withPrograms({})(tryFuture(plan, failure, future)),
   silence: ({ plan }) => withPrograms({})(silenceOf(plan)),
   explore: ({ bounds, plan }) => following(0, (progress) => withPrograms({})(explorePlan(plan, bounds, progress))),

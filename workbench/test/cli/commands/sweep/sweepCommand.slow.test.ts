@@ -19,6 +19,15 @@ const begun = Effect.fnUntraced(
   Effect.retry(Schedule.spaced("20 millis"))
 )
 
+/** An echo node that makes a mistake with one seed in 50. */
+const rarely = (mistake: string): string => `
+  import { createInterface } from "node:readline"
+  if (Math.random() < 0.02) { ${mistake} }
+  createInterface({ input: process.stdin }).on("line", (line) => {
+    const { src, dest, body: { type, msg_id, echo } } = JSON.parse(line)
+    console.log(JSON.stringify({ src: dest, dest: src, body: { type: type + "_ok", in_reply_to: msg_id, echo } }))
+  })`
+
 describe("glomers sweep", () => {
   it.live("summarises all seeds, with the first run of each finding", () =>
     Effect.gen(function* () {
@@ -40,6 +49,27 @@ describe("glomers sweep", () => {
       const { code, stdout } = yield* run(["sweep", "3b", ...flags])
       assert.strictEqual(code, 1)
       assert.match(stdout, /: 0 of 2 valid, 2 unknown, /)
+    }).pipe(Effect.provide([Bundle.layer, NodeServices.layer]))
+  )
+
+  it.live.each([
+    { how: "loops", mistake: "for (;;);" },
+    { how: "exhausts the heap", mistake: "for (const all = []; ; ) all.push(new Array(2 ** 20).fill(0.5))" }
+  ])("names the seed with which a node $how", ({ mistake }) =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const out = yield* temporaryDirectory
+      const flags = ["1", "--bin", `${out}/node.mjs`, "--simulated", "--time-limit", "1", "--out", out]
+      yield* fileSystem.writeFileString(`${out}/node.mjs`, rarely(mistake))
+      // These seeds do not fit into 32 bits, and are enough for ranges of several seeds.
+      const seeds = ["--seeds", "5000000001..5000002000", "--cores", "1"]
+      const swept = yield* run(["sweep", ...flags, ...seeds], { NODE_OPTIONS: "--max-old-space-size=300" })
+      assert.strictEqual(swept.code, 2)
+      const [, seed = ""] = /seed (\d+): n0 (?:has computed|was computing)/.exec(swept.stderr) ?? []
+      assert.match(seed, /^500000\d{4}$/, swept.stderr)
+      yield* fileSystem.writeFileString(`${out}/node.mjs`, rarely("throw new Error('the rare mistake')"))
+      const again = yield* run(["test", ...flags, "--seed", seed])
+      assert.include(again.stdout + again.stderr, "the rare mistake")
     }).pipe(Effect.provide([Bundle.layer, NodeServices.layer]))
   )
 
