@@ -81,6 +81,25 @@ describeProgram("glomers maelstrom", (it) => {
     })
   )
 
+  it.effect.each([
+    { folder: "echo/other", validity: "true", exitCode: 1 },
+    { folder: "echo/other", validity: "true", exitCode: 2 },
+    { folder: "echo/other", validity: "false", exitCode: 0 },
+    { folder: "unique-ids/other", validity: "true", exitCode: 0 }
+  ])(
+    "does not use the results of a run that has ended at the same time: $folder is $validity after exit code $exitCode",
+    ({ exitCode, folder, validity }) =>
+      Effect.gen(function* () {
+        const MAELSTROM = yield* script(`
+          mkdir -p store/${folder} && echo '{:valid? ${validity}}' > store/${folder}/results.edn
+          ln -s ${folder} store/latest
+          exit ${exitCode}`)
+        const { code, stderr, stdout } = yield* maelstrom(["1"], { MAELSTROM })
+        assert.deepStrictEqual([stdout, code], ["", 2])
+        assert.match(stderr, new RegExp(`exit code ${exitCode}, but .*/store/${folder} belong to another run`))
+      })
+  )
+
   it.effect("does not wait for a process that Maelstrom has left behind", () =>
     Effect.gen(function* () {
       const MAELSTROM = yield* script(`setsid sleep 100 &\nexec '${fakes}/maelstrom' "$@"`)
