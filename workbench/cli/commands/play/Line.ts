@@ -33,6 +33,10 @@ export const help = (nodes: ReadonlyArray<string>, calls: ReadonlyArray<AnyRpc>)
     "quit"
   ].join("\n")
 
+/** Splits a text into lines at each semicolon outside a JSON string. A quote inside a word begins no string. */
+export const split = (text: string): ReadonlyArray<string> =>
+  text.match(/(?:(?<=[\s{[,:])"[^"\\]*(?:\\.[^"\\]*)*"|[^;"]+|")+/g) ?? []
+
 /** Parses a line, or describes its error. */
 export const parse = (
   text: string,

@@ -66,7 +66,7 @@ export const playCluster = Effect.fn("playCluster")(
     const lines = yield* stdio.stdin.pipe(
       Stream.decodeText(),
       Stream.splitLines,
-      Stream.flatMap((line) => Stream.fromIterable(line.split(";"))),
+      Stream.flatMap((line) => Stream.fromIterable(Line.split(line))),
       Stream.filter((line) => line.trim() !== ""),
       Stream.toQueue({ capacity: "unbounded" })
     )

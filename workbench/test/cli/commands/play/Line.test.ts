@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { Broadcast } from "../../../../../src/protocol/WorkloadCalls.ts"
 import { KeyValue } from "../../../../../src/protocol/Services.ts"
-import { parse } from "../../../../cli/commands/play/Line.ts"
+import { parse, split } from "../../../../cli/commands/play/Line.ts"
 
 const read = (text: string): unknown => Result.merge(parse(text, ["n0", "n1"], [...Broadcast.calls, KeyValue.cas]))
 
@@ -19,6 +19,16 @@ describe("a line of glomers play", () => {
     ["help", { what: "help" }]
   ])("%s is parsed", (text, line) => {
     assert.deepStrictEqual(read(text), line)
+  })
+
+  it.each([
+    { parts: ["n0 broadcast 7", " n1 read", "quit"] },
+    { parts: ['n0 broadcast "a;b"', ' n0 {"a;":["b;","c;"],";":1}'] },
+    { parts: [String.raw`n0 broadcast "a\";b"`, String.raw` n0 broadcast "a\\"`, ' n0 broadcast "c"'] },
+    { parts: ['n0 broadcast 5"', ' n0 broadcast 6"'] },
+    { parts: ['n0 broadcast "a', " quit"] }
+  ])("ends at a semicolon, unless that is inside a JSON string: $parts", ({ parts }) => {
+    assert.deepStrictEqual(split(parts.join(";")), parts)
   })
 
   it.each([

@@ -190,6 +190,14 @@ describeProgram("programs in simulated time", (it) => {
     }).pipe(Effect.scoped)
   )
 
+  it.effect("receive a request of glomers play whole, although one of its strings has a semicolon", () =>
+    Effect.gen(function* () {
+      const playing = yield* start(["play", "-w", "broadcast", ...broadcast])
+      yield* playing.write('n0 {"type":"broadcast","message":"a;b"}; n0 read; quit\n')
+      assert.include(yield* playing.output, '"messages":["a;b"]')
+    }).pipe(Effect.scoped)
+  )
+
   it.effect("fail under their own name in glomers play if they never wait", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
