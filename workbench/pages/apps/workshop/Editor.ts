@@ -55,6 +55,8 @@ export const make = ({ onChange, onRun }: { readonly onChange: () => void; reado
     look,
     notes,
     EditorView.contentAttributes.of({ "aria-label": "Your program, in JavaScript", tabindex: "0" }),
+    // The page opens a dropped file. CodeMirror would also paste it into the program.
+    EditorView.domEventHandlers({ drop: ({ dataTransfer }) => dataTransfer?.files[0] !== undefined }),
     EditorView.updateListener.of(({ docChanged }) => docChanged && onChange()),
     keymap.of([{ key: "Mod-Enter", run: () => (onRun(), true) }, ...defaultKeymap, ...historyKeymap])
   ]

@@ -133,6 +133,21 @@ describe.skipIf(browserPath === undefined)("the workshop's editor", () => {
     )
 
     it.effect(
+      "keeps the program that a dropped file replaces, without pasting the file into it",
+      story(async ({ offered, page, reload }) => {
+        const dataTransfer = await page.evaluateHandle(`{
+          const transfer = new DataTransfer()
+          transfer.items.add(new File(["// A file."], "node.mjs"))
+          transfer
+        }`)
+        await page.dispatchEvent(".cm-line", "drop", { dataTransfer })
+        await page.getByText("// A file.").waitFor()
+        assert.strictEqual(await reload(), "// A file.")
+        assert.deepStrictEqual(await offered(), ["// A file.", "// Mine."])
+      })
+    )
+
+    it.effect(
       "does not undo the work of another tab",
       story(async ({ page, reload }, other) => {
         await other.visit("3b")
