@@ -14,13 +14,14 @@ export interface KeyFigure {
 
 export const make = (data: PageData): ReadonlyArray<KeyFigure> => {
   const { nodeCount, operations, summary } = data
-  const { all, missing } = spread(data)
+  const { all, missing, nodes } = spread(data)
+  const isComplete = all > 0 && missing === 0 && nodes.length === nodeCount
   const losses = lossesOf(data)
   const requests = operations.outcome
   const { info: unanswered, ok = [] } = Object.groupBy(requests, (outcome) => outcome)
   const isPerfect = ok.length === requests.length
   return [
-    all > 0 && missing === 0 && { value: String(all), meaning: "values, and every node has them all" },
+    isComplete && { value: String(all), meaning: "values, and every node has them all" },
     missing > 0 && part(missing, all, "values are missing on at least one node"),
     // A single node sends no messages to other nodes.
     ...summary.figures.filter(({ name }) => name in meanings && (nodeCount > 1 || name !== "msgs/op")).map(measured),
@@ -44,9 +45,12 @@ export const lossesOf = ({ messages: { dest, src, took }, parties }: PageData) =
   return { count: between.filter((each) => each === lost).length, of: between.length }
 }
 
-/** The number of values in the final reads, the number that some node lacks, and the values that each node lacks. */
-export const spread = ({ finalReads }: PageData) => {
-  const all = new Set(finalReads.flatMap(({ values }) => values))
+/**
+ * The number of values that are in a final read or lost, the number that some node lacks, and the values that each node
+ * lacks. Only nodes with a final read count.
+ */
+export const spread = ({ finalReads, summary: { lostValues = [] } }: PageData) => {
+  const all = new Set([...finalReads.flatMap(({ values }) => values), ...(finalReads.length > 0 ? lostValues : [])])
   const nodes = finalReads.map(({ node, values }) => {
     const known = new Set(values)
     return { node, lacks: [...all].filter((value) => !known.has(value)).toSorted((a, b) => toNumber(a) - toNumber(b)) }

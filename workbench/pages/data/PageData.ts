@@ -78,6 +78,8 @@ export interface Summary {
   readonly clocks?: string
   readonly anomalies: ReadonlyArray<Evidence>
   readonly warnings: ReadonlyArray<Evidence>
+  /** The values of a set that the checker found to be lost; absent if there are none. */
+  readonly lostValues?: FinalRead["values"]
   /** Sentences about the run that do not change its verdict. */
   readonly remarks?: ReadonlyArray<string>
   /** A summary of the nodes' messages, if the run exceeded its limit. */

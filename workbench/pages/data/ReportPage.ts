@@ -1,4 +1,5 @@
 /** Summarises the report of a run for its page. */
+import { Predicate } from "effect"
 import { find } from "../../../src/challenges/registry.ts"
 import { truncate } from "../../data/DisplayText.ts"
 import { flagsOfNodes, flagsOfOptions, testOptions } from "../../plan/test-flags/TestFlags.ts"
@@ -22,6 +23,7 @@ export const summary = (
   const { challenge, nodes, options, seed, smallest, strategy, traffic, workload } = report
   const { again } = surroundings
   const plane = planeOf(report)
+  const lostValues = lostValuesOf(report)
   // A run that fails needs no warning that it might have missed a limit too.
   const unchecked = report.valid ? OfficialLimits.remarksOnStored(TestReport.planOf(report)) : []
   const remarks = [...(report.remarks ?? []), ...unchecked.map((remark) => `Note: ${remark}.`)]
@@ -40,6 +42,7 @@ export const summary = (
     ...(nodes?.kind === "cluster" && { clocks: ofObserver }),
     anomalies: report.anomalies,
     warnings: report.warnings,
+    ...(lostValues.length > 0 && { lostValues }),
     ...(remarks.length > 0 && { remarks }),
     ...(traffic && { traffic }),
     ...(plane && { plane }),
@@ -51,6 +54,12 @@ export const summary = (
 
 /** Matches a command that ends with the folder of a smallest run, which may be in quotes. */
 const ofSmallest = new RegExp(`/${TestReport.smallestFolder}'?$`)
+
+/** Only the checker of sets lists its lost values. */
+const lostValuesOf = ({ results: { workload } }: TestReport.TestReport): ReadonlyArray<string | number> =>
+  Predicate.hasProperty(workload, "lost") && Array.isArray(workload.lost)
+    ? workload.lost.filter((value) => Predicate.isNumber(value) || Predicate.isString(value))
+    : []
 
 /** The flags that differ from those of the challenge, or from Maelstrom's defaults. Long values are shortened. */
 const changedFlags = ({ challenge, nodes, options, strict }: TestReport.TestReport): ReadonlyArray<string> => {

@@ -18,4 +18,29 @@ describe("the figures of a run", () => {
       ])
     })
   )
+
+  it.effect("count the lost values that no final read has", () =>
+    Effect.gen(function* () {
+      const flags = { "time-limit": "4", interventions: "2 crash n0, 2.1 restart n0" }
+      const { data } = yield* NodeRun.run({ challenge: "3a", flags })
+      const lost = data.summary.anomalies.find(({ name }) => name === "lost")!.count
+      const all = data.finalReads[0]!.values.length + lost
+      assert.deepStrictEqual(KeyFigures.make(data)[0], {
+        value: String(lost),
+        of: `of ${all}`,
+        meaning: "values are missing on at least one node"
+      })
+      assert.lengthOf(KeyFigures.spread(data).nodes[0]!.lacks, lost)
+    })
+  )
+
+  it.effect("do not say that every node has all values if a node has no final read", () =>
+    Effect.gen(function* () {
+      const { data } = yield* NodeRun.run({ challenge: "3b", flags: { "time-limit": "2" } })
+      const meanings = (from: number) =>
+        KeyFigures.make({ ...data, finalReads: data.finalReads.slice(from) }).map(({ meaning }) => meaning)
+      assert.include(meanings(0), "values, and every node has them all")
+      assert.notInclude(meanings(1), "values, and every node has them all")
+    })
+  )
 })
