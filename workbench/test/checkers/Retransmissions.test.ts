@@ -75,4 +75,15 @@ it.each<[string, (second: number) => ReadonlyArray<object>]>([
   ["a request that has only just arrived", (second) => (second === 19 ? [copy(1, 7), copy(1, 7)] : [])]
 ])("says nothing about %s", (_, bodiesAt) => assert.isEmpty(remarksOf(bodiesAt)))
 
+it("says nothing about requests of clients that are each forwarded once, although clients ask the same again", () => {
+  const journal = Array.from({ length: 20 }, (_, second) => {
+    const body = { type: "read", msg_id: second + 1, key: second % 2 }
+    return [
+      { id: 2 * second, src: "c1", dest: "n1", body },
+      { id: 2 * second + 1, src: "n1", dest: "n0", body: { ...body, client: "c1" } }
+    ].flatMap((message) => ["send", "recv"].map((event) => ({ event, message, timeNanos: second * 1e9, size: 9 })))
+  }).flat() as unknown as Journal
+  assert.isEmpty(Retransmissions.remarks({ journal }, { nodeCount: 2, concurrency: 2 }))
+})
+
 it("says nothing about requests that never arrived", () => assert.isEmpty(remarksOf(() => [copy(1, 7)], false)))
