@@ -13,7 +13,9 @@ export const lines = (evidence: Evidence): Array<string> => {
   // A fault that ended before the first operation may have nothing to do with the anomaly.
   const during = faults.filter(({ to = Infinity }) => to > (operations[0]?.time ?? 0))
   if (explanation !== undefined) {
-    const lead = `${name}: ${shortened(Finding.lead(evidence))}${more(evidence)}`
+    // Unlike the message, the lead does not count the cases that one anomaly stands for.
+    const count = Math.max(evidence.count, evidence.finding?.cases ?? 1)
+    const lead = `${name}: ${shortened(Finding.lead(evidence))}${more({ count })}`
     return [`  ${lead}`, "", ...explained(explanation)]
   }
   return [
@@ -38,7 +40,8 @@ const shortened = (text: string): string =>
     .join("\n")
 
 /** The number of further anomalies of this kind, as a suffix. */
-export const more = ({ count }: Evidence): string => (count === 1 ? "" : ` (and ${count - 1} more of the kind)`)
+export const more = ({ count }: Pick<Evidence, "count">): string =>
+  count === 1 ? "" : ` (and ${count - 1} more of the kind)`
 
 /** The steps as a table, and below them the facts and the hint, or else the general statement. */
 export const explained = ({ facts, hints, start, steps, title }: Explanation): Array<string> => {
