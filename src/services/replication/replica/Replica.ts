@@ -87,7 +87,7 @@ const handle = (replica: Replica, event: Event): void => {
     case "Fetched":
       return onFetched(replica, event)
     case "SnapshotServed":
-      return Truncation.onServed(replica, event.characters)
+      return onSnapshotServed(replica, event)
     case "TimerFired":
       replica.timers.delete(nameOf(event.timer))
       return onTimer(replica, event.timer)
@@ -106,6 +106,17 @@ const onStarted = (replica: Replica, journal: Of<"Started">): void => {
     CatchUp.askPeers(replica)
     Repair.postponeQuiet(replica)
   }
+}
+
+/**
+ * A snapshot includes the items that this node has not pushed yet, but its reports count only pushed items. A peer may
+ * confirm and show such an item, restart, and then take itself for caught up without it. So the items are pushed now.
+ */
+const onSnapshotServed = (replica: Replica, { characters }: Of<"SnapshotServed">): void => {
+  if (replica.settings.wantsConfirmation && Push.push(replica)) {
+    HubWatch.onPushed(replica)
+  }
+  Truncation.onServed(replica, characters)
 }
 
 const onTimer = (replica: Replica, timer: Timer): void => {

@@ -1,10 +1,15 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Schema } from "effect"
+import { Effect, Fiber, Layer, Schema } from "effect"
+import { base } from "../../../../src/challenges/3-broadcast/replicated.ts"
+import { Durability } from "../../../../src/index.ts"
+import { Broadcast } from "../../../../src/protocol.ts"
 import * as Flush from "../../../../src/services/replication/Flush.ts"
 import * as RepairPolicy from "../../../../src/services/replication/RepairPolicy.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
+import * as Simulation from "../../../run/Simulation.ts"
 import * as Network from "../../../world/network/Network.ts"
 import * as Cluster from "../../support/services/replication/Cluster.ts"
+import { seeds } from "../../support/sweep.ts"
 
 const star = { size: 5, topology: Topology.star, flush: Flush.onGrid("200 millis", "50 millis") }
 
@@ -40,6 +45,36 @@ const counts = ({ replicas }: Cluster.Cluster, origin: string, nodes: ReadonlyAr
   nodes.map((node) => Cluster.deliveredOf(replicas[node]!, origin).length)
 
 describe("Replication, when a node crashes", () => {
+  it.effect(
+    "shows an item of a snapshot again at `replicated`, even after a second restart within the hub's flush",
+    () =>
+      Effect.gen(function* () {
+        const settings = [
+          Topology.layer(Topology.star),
+          Flush.layer(Flush.onGrid("300 millis")),
+          Layer.succeed(Durability, "replicated")
+        ] as const
+        const network = { size: 3, latency: "5 millis", latencyDistribution: "exponential" } as const
+        const run = (seed: string) =>
+          Simulation.run(Layer.provide(base, settings), { ...network, seed }, ({ nodes: [hub, , leaf] }) =>
+            Effect.gen(function* () {
+              const isShown = Effect.map(leaf!.call(Broadcast.read, {}), ({ messages }) => messages.includes("late"))
+              const afterRestart = leaf!.crash.pipe(Effect.andThen(leaf!.restart), Effect.andThen(isShown))
+              yield* hub!.call(Broadcast.broadcast, { message: "old" })
+              // All nodes drop the old item meanwhile, so a restarted node needs a snapshot. The write follows a flush.
+              yield* Effect.sleep("18060 millis")
+              const write = yield* Effect.forkScoped(hub!.call(Broadcast.broadcast, { message: "late" }))
+              const before = yield* afterRestart
+              yield* Fiber.join(write)
+              return { seed, before, after: yield* afterRestart }
+            })
+          )
+        const shown = (yield* Effect.forEach(seeds(20), run)).filter(({ before }) => before)
+        assert.isNotEmpty(shown)
+        assert.isEmpty(shown.filter(({ after }) => !after))
+      })
+  )
+
   it.effect("switches to another hub while the hub is down, and back when it returns", () =>
     Cluster.run(star, (cluster) =>
       Effect.gen(function* () {
