@@ -25,9 +25,16 @@ export type Event =
 export type Action =
   /**
    * Sends a message. A message that makes a promise, such as a vote, has `afterSync`: it is sent only after all earlier
-   * changes are on the disk, and not at all if the disk fails.
+   * changes are on the disk, and not at all if the disk fails. With `unlessSyncing`, it is also dropped if a sync is
+   * already under way.
    */
-  | { readonly _tag: "Send"; readonly to: NodeId; readonly message: RaftMessage; readonly afterSync: boolean }
+  | {
+      readonly _tag: "Send"
+      readonly to: NodeId
+      readonly message: RaftMessage
+      readonly afterSync: boolean
+      readonly unlessSyncing?: true
+    }
   /** Stores a change of the persistent state. */
   | { readonly _tag: "Store"; readonly change: Change }
   /** Replaces all changes on the disk by these changes, which describe the whole persistent state. */

@@ -186,6 +186,10 @@ export const send = (server: Server, to: NodeId, message: RaftMessage): void =>
 export const sendAfterSync = (server: Server, to: NodeId, message: RaftMessage): void =>
   emit(server, { _tag: "Send", to, message, afterSync: true })
 
+/** Like {@link sendAfterSync}, but the message is dropped if it would wait behind a sync that is under way. */
+export const sendIfSynced = (server: Server, to: NodeId, message: RaftMessage): void =>
+  emit(server, { _tag: "Send", to, message, afterSync: true, unlessSyncing: true })
+
 /** Starts a timer, or restarts it if it is running. */
 export const startTimer = (server: Server, timer: Timer, { isEager = false } = {}): void => {
   server.timers.add(timer)

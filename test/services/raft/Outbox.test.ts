@@ -18,4 +18,20 @@ describe("an outbox", () => {
       assert.deepStrictEqual(sent, Array.range(0, defaultLimits.raftOutbox))
     })
   )
+
+  it.effect(
+    "drops a message that must not wait while a sync is under way, and takes such messages again afterwards",
+    () =>
+      Effect.gen(function* () {
+        const disk = yield* Latch.make()
+        const outbox = yield* Outbox.make(disk.await)
+        const sent: Array<string> = []
+        const send = (name: string) => Effect.sync(() => sent.push(name))
+        yield* Effect.andThen(outbox.add(send("vote")), settle)
+        yield* outbox.addUnlessSyncing(send("early pre-vote"))
+        yield* Effect.andThen(disk.open, settle)
+        yield* Effect.andThen(outbox.addUnlessSyncing(send("late pre-vote")), settle)
+        assert.deepStrictEqual(sent, ["vote", "late pre-vote"])
+      })
+  )
 })

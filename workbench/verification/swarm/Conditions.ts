@@ -64,11 +64,15 @@ export const draw = (subject: Subject, profile: Profiles.Profile, random: Random
     ? small
     : { ...small, blockedMessages: Math.max(small.blockedMessages, nodes.length) }
 
-  const batched =
-    limits.messageCharacters / (Math.max(20, 2 * latencyMillis, subject.strategy.assumes?.batchMillis ?? 0) / 1000)
-  const load = Load.draw(subject, profile, { nodes, side, batched, latencyMillis, limits }, random)
-  const speeds = isFrugal(subject) ? drawSpeeds(subject, random, nodes, load) : unlimited
-  const capacity = Math.min(batched, speeds.link / 2, speeds.disk / 2, speeds.stdout / nodes.length / 2)
+  const batchMillis = Math.max(20, 2 * latencyMillis, subject.strategy.assumes?.batchMillis ?? 0)
+  const batched = limits.messageCharacters / (batchMillis / 1000)
+  const drawn = Load.draw(subject, profile, { nodes, side, batched, latencyMillis, limits }, random)
+  const speeds = isFrugal(subject) ? drawSpeeds(subject, random, nodes, drawn) : unlimited
+  // On a slow disk, a batch may wait for the sync in progress and then for its own, so fewer characters fit.
+  const isDiskSlow = profile.level === "synced" && speeds.syncMillis === maxSyncMillis
+  const share = isDiskSlow ? Math.min(1, batchMillis / (2 * maxSyncMillis)) : 1
+  const load = { ...drawn, characters: Math.round(share * drawn.characters) }
+  const capacity = Math.min(share * batched, speeds.link / 2, speeds.disk / 2, speeds.stdout / nodes.length / 2)
   const burstCount = shape === "bursts" ? Draw.pick(random, [1, 2]) : 0
   const trouble = Trouble.draw(profile, { nodes, side, load, latencyMillis }, random)
   const rushes = trouble.interventions.flatMap(({ nodes: [at], seconds, what }) => {
@@ -142,6 +146,9 @@ const drawLatency = (subject: Subject, shape: Profiles.Shape, random: Random.Ran
   return Draw.pick(random, subject.strategy.assumes?.nearbyStore ? [0, 2, 5] : usual)
 }
 
+/** The longest sync for which the manual promises its times of recovery. */
+export const maxSyncMillis = 100
+
 const unlimited: Speeds = { link: Infinity, stdout: Infinity, disk: Infinity, syncMillis: 0 }
 
 const drawSpeeds = (
@@ -157,7 +164,8 @@ const drawSpeeds = (
     return shape === "long" ? { ...unlimited, link: 2 * longest } : unlimited
   }
   const speed = () => charactersPerSecond(load) * Draw.pick(random, [2, 6, Infinity, Infinity])
-  return { link: speed(), stdout: nodes.length * speed(), disk: speed(), syncMillis: Draw.pick(random, [0, 0, 5, 30]) }
+  const throughputs = { link: speed(), stdout: nodes.length * speed(), disk: speed() }
+  return { ...throughputs, syncMillis: Draw.pick(random, [0, maxSyncMillis, 5, 30]) }
 }
 
 /** The values of a burst are up to two seconds' work. In a burst of few requests, each is longer than a message. */

@@ -145,7 +145,8 @@ export const make = ({ hasLeases = false, chance, limits = defaultLimits, size, 
       case "Send": {
         const event: Event = { _tag: "Received", from: nodeIds[index]!, message: action.message }
         const go = () => transmit(index, nodeIds.indexOf(action.to), event)
-        return action.afterSync ? afterSync(machine, go) : go()
+        // A pre-vote makes no promise, so the invariants must hold even if it ignores the disk. That splits more votes.
+        return action.afterSync && !action.unlessSyncing ? afterSync(machine, go) : go()
       }
       case "Store":
         machine.disk = [...machine.disk, action.change]
