@@ -29,8 +29,9 @@ export const sound = (kind: Kind): Challenge["strategies"] => ({
 
 const ofSharedTotals = Guarantees.except(Guarantees.stored, {
   faults: ["crashStop"],
-  waives: ["durability"],
-  consequence: "The store may show an old total of that node for ever, so reads can lack its last additions."
+  waives: ["durability", "convergence"],
+  consequence:
+    "The store may show some nodes an old total of that node for ever, so their reads lack its last additions."
 })
 
 const cuts = ["lastingPartition", "multiwayPartition", "linkFailure", "asymmetricPartition"] as const

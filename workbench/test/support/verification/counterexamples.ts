@@ -27,6 +27,7 @@ export const counterexamples = [
   run("4 simple", 4, "steady", "memory", "reorder"),
   run("4 shared-cas", 2, "steady", "memory", "reorder"),
   run("4 shared-totals", 123, "trickle", "memory", "crashStop"),
+  run("4 shared-totals", 123, "trickle", "memory", "crashStop", "staleRead"),
   run("4 shared-cas", 1, "steady", "memory", "staleRead"),
   run("4 shared-cas", 7, "returning", "memory", "partition"),
   run("4 shared-cas", 1, "returning", "memory", "loss"),
@@ -83,3 +84,44 @@ export const counterexamples = [
   run("append single", 1, "steady", "memory", "duplicate"),
   run("lin-kv proxy", 43, "bursts", "memory", "duplicate")
 ]
+
+const operation = (seconds: number, client: number, f: string, ...value: ReadonlyArray<unknown>) => ({
+  time: Math.round(seconds * 1e9),
+  client,
+  f,
+  value
+})
+
+/** Runs at the level `memory` whose timing the swarm test does not draw. The anomaly `finds` breaks the check. */
+export const scripted = [
+  {
+    name: "5c replicated",
+    faults: ["restart", "duplicate"],
+    check: "uniqueness",
+    finds: "duplicate",
+    flags: { interventions: "repeat n1 n0 forward_send 1 2000, 0.51 crash n0, 0.6 restart n0" },
+    operations: [
+      operation(0.1, 0, "assign", "0"),
+      operation(0.5, 1, "send", ["send", "0", 1]),
+      operation(0.505, 0, "poll", ["poll"]),
+      operation(4, 0, "poll", ["poll"])
+    ]
+  },
+  {
+    name: "6c simple",
+    faults: ["restart", "reorder"],
+    check: "isolation",
+    finds: "observed-transaction-vanishes",
+    flags: {
+      "node-count": "3",
+      "consistency-models": "read-atomic",
+      interventions: "delay n0 n2 merge 1 3000, 0.7 crash n0, 0.8 restart n0"
+    },
+    operations: [
+      operation(0.1, 0, "txn", ["w", 1, 1], ["w", 2, 1]),
+      operation(1, 0, "txn", ["w", 1, 2], ["w", 3, 2]),
+      operation(4, 1, "txn", ["r", 3, null], ["r", 1, null]),
+      operation(4, 2, "txn", ["r", 2, null], ["r", 1, null])
+    ]
+  }
+] as const

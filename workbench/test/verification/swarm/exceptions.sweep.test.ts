@@ -2,12 +2,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Equal } from "effect"
 import type { Exception, Fault } from "../../../../src/challenges/Guarantees.ts"
+import { execute, reportOf } from "../../../plan/execute.ts"
+import { planOf } from "../../../plan/ScenarioPlan.ts"
 import { sample } from "../../support/sweep.ts"
 import { ofLongGate } from "../../support/verification/gateSeeds.ts"
 import * as Profiles from "../../../verification/swarm/Profiles.ts"
 import { problems } from "../../../verification/swarm/judge.ts"
 import { run } from "../../../verification/swarm/run.ts"
-import { counterexamples } from "../../support/verification/counterexamples.ts"
+import { counterexamples, scripted } from "../../support/verification/counterexamples.ts"
 import { applies, faultsOf, levelsOf, type Subject, subjects, waived } from "../../../verification/swarm/Subjects.ts"
 
 /** Each exception, with the strategies that declare it. */
@@ -40,6 +42,13 @@ describe("the long gate", () => {
       Effect.gen(function* () {
         // Each fault must fail a waived check on its own, and each waived check must fail in some run.
         const unshown = new Set<string>([...faults, ...waives])
+        for (const script of scripted.filter(({ name }) => holders.some((holder) => holder.name === name))) {
+          const isDue = applies(exception, "memory", script.faults) && waives.includes(script.check)
+          if (isDue && (yield* anomaliesOf(script)).includes(script.finds)) {
+            unshown.delete(script.check)
+            unshown.delete(faults.find((one) => isAlone(exception, one, script))!)
+          }
+        }
         const known = counterexamples.flatMap(({ name, ...rest }) => {
           const subject = holders.find((holder) => holder.name === name)
           return subject && applies(exception, rest.profile.level, rest.profile.faults) ? [{ subject, ...rest }] : []
@@ -62,8 +71,17 @@ describe("the long gate", () => {
   }
 })
 
+/** The names of the anomalies in a scripted run. */
+const anomaliesOf = Effect.fnUntraced(function* ({ flags, name, operations }: (typeof scripted)[number]) {
+  const [challenge, strategy] = name.split(" ")
+  const calm = { strategy, nemesis: "", network: "ideal", operations: JSON.stringify(operations) }
+  const plan = yield* planOf({ challenge, flags: { ...calm, ...flags } })
+  const { anomalies, warnings } = reportOf(plan, yield* execute(plan))
+  return [...anomalies, ...warnings].map((anomaly) => anomaly.name)
+})
+
 /** Whether a profile has no fault besides this fault and the one that the exception requires. */
-const isAlone = ({ onlyWith }: Exception, fault: Fault, { faults }: Profiles.Profile): boolean =>
+const isAlone = ({ onlyWith }: Exception, fault: Fault, { faults }: Pick<Profiles.Profile, "faults">): boolean =>
   faults.includes(fault) && faults.every((one) => one === onlyWith || Profiles.alone(fault).includes(one))
 
 const without = (subject: Subject, exception: Exception): Subject => {
