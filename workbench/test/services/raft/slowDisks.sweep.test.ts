@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, Layer, Schedule } from "effect"
+import { Clock, Effect, Layer, Option, Schedule } from "effect"
 import { linKv } from "../../../../src/challenges/lin-kv/challenge.ts"
 import { Durability, Storage } from "../../../../src/index.ts"
 import { ClientKeyValue } from "../../../../src/internal.ts"
@@ -49,8 +49,7 @@ const secondsWithoutLeader = (options: Simulation.Options, syncMillis: number) =
       yield* leader!.crash
       const began = yield* Clock.currentTimeMillis
       const ended = Effect.andThen(writeAt(nodes.findLast((node) => node !== leader)!), Clock.currentTimeMillis)
-      const never = () => Effect.succeed(Infinity)
-      return ((yield* Effect.timeoutOrElse(ended, { duration: "1 minute", orElse: never })) - began) / 1000
+      return (Option.getOrElse(yield* Effect.timeoutOption(ended, "1 minute"), () => Infinity) - began) / 1000
     })
   )
 }
@@ -62,7 +61,9 @@ const networks = [
 
 const grid = (syncs: ReadonlyArray<number>) =>
   [3, 5, 7].flatMap((size) =>
-    syncs.flatMap((syncMillis) => networks.map((network) => ({ size, syncMillis, ...network })))
+    syncs.flatMap((syncMillis) =>
+      networks.map(({ latency, latencyDistribution }) => ({ size, syncMillis, latency, latencyDistribution }))
+    )
   )
 
 describe("Raft on slow disks", () => {
