@@ -64,3 +64,14 @@ it.live("it.cluster names a node's defect if the test runs out of time", () =>
     assert.deepStrictEqual(printed.flat(), [`Warning with seed 1: ${remarks.timer}`])
   })
 )
+
+it.live("it.simulate warns once of interventions that had no effect", () =>
+  Effect.gen(function* () {
+    const [printed, context] = [yield* warnings, makeContext()]
+    const options = { workload: "echo", nodeCount: 1, timeLimit: "1 second" }
+    const interventions = "0.1 pause n0, 0.2 resume n0, 0.5 crash lin-kv, 9 crash n0"
+    const layer = Echo.toLayer({ echo: Effect.succeed })
+    yield* Effect.forEach(["1", "2"], (seed) => simulate.run(layer, { ...options, interventions, seed }, context))
+    assert.deepStrictEqual(printed.flat(), ["Warning with seed 1: 0.5 crash lin-kv, 9 crash n0 had no effect"])
+  })
+)
