@@ -3,9 +3,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, FileSystem, Latch, Option, Schedule, Scope } from "effect"
 import { ChildProcess } from "effect/process"
 import { keepNode } from "../../../../cli/commands/cluster/startCluster.ts"
-import { ClusterName } from "../../../../nats/NatsCluster.ts"
+import { ClusterName, subject } from "../../../../nats/NatsCluster.ts"
 import { Nats } from "../../../../nats/Nats.ts"
 import { Refused } from "../../../../nats/NatsError.ts"
+import * as NatsFaults from "../../../../nats/NatsFaults.ts"
 import * as NatsNode from "../../../../nats/NatsNode.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
 import * as NatsServer from "../../../../testbed/NatsServer.ts"
@@ -125,6 +126,23 @@ describe.skipIf(!NatsServer.isInstalled)("a supervised node", () => {
       yield* fileSystem.writeFileString(`${folder}/end`, "")
       assert.isTrue(yield* Fiber.join(kept))
       assert.strictEqual(yield* fileSystem.readFileString(`${folder}/starts`), ".")
+    }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
+  )
+
+  it.live("is restarted after a test has crashed it, even if a spare process has taken its name", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-keep-" })
+      const [cluster, node] = [ClusterName.make("test"), NodeId.make("n0")]
+      const program = `printf . >> ${folder}/starts; if [ $(wc -c < ${folder}/starts) = 1 ]; then exec sleep 600; fi`
+      const kept = yield* Effect.forkScoped(keep(program))
+      yield* Effect.retry(fileSystem.stat(`${folder}/starts`), Schedule.spaced("20 millis"))
+      const address = subject(cluster, "process", node)
+      yield* NatsFaults.set(address, NatsFaults.condition, "a test", { is: "down" })
+      yield* NatsNode.join({ cluster, node, candidate: { challenge: "1", strategy: "echo", build: "1", size: 1 } })
+      yield* NatsFaults.set(address, NatsFaults.condition, "a test", { is: "running" })
+      assert.isTrue(yield* Fiber.join(kept))
+      assert.strictEqual(yield* fileSystem.readFileString(`${folder}/starts`), "..")
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
   )
 
