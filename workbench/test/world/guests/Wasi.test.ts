@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process"
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
@@ -155,8 +155,12 @@ describe("a program in Ruby", () => {
   it.effect("is the main script, unlike the files that it requires, and gets its arguments", () =>
     Effect.gen(function* () {
       const program = join(cwd, "main.rb")
-      writeFileSync(program, 'require_relative "part"\nwarn [__FILE__ == $0, ARGV].inspect\nrequire_relative "node"')
-      writeFileSync(join(cwd, "part.rb"), "warn __FILE__ == $0")
+      writeFileSync(
+        program,
+        'require_relative "lib/main"\nwarn [__FILE__ == $0, ARGV].inspect\nrequire_relative "node"'
+      )
+      mkdirSync(join(cwd, "lib"))
+      writeFileSync(join(cwd, "lib/main.rb"), "warn __FILE__ == $0")
       copyFileSync(fixture, join(cwd, "node.rb"))
       const log = yield* Simulation.run(
         { program, args: ["-v", "a b", "--"] },
