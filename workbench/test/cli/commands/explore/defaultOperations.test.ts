@@ -34,4 +34,17 @@ layer(NodeServices.layer, { excludeTestServices: true })("the default operations
       assert.include(output, `\n  ${finds}: `)
     })
   )
+
+  it.effect.each(
+    ["adds-without-comparing", "writes-back-what-it-reads"].flatMap((mistake) =>
+      ["0", "1", "2"].map((seed) => ({ mistake, seed }))
+    )
+  )("show with seed $seed the race of a counter that $mistake", ({ mistake, seed }) =>
+    Effect.gen(function* () {
+      const args = ["explore", "4", "--seed", seed, "--bin", programNamed("simplest"), "--", mistake]
+      const { code, output } = yield* ending({}, yield* temporaryDirectory, inject("executable"), ...args)
+      assert.strictEqual(code, 1, output)
+      assert.include(output, "\n  final-read-unacceptable: ")
+    })
+  )
 })

@@ -1,11 +1,11 @@
 // The simplest mistake of each workload, which the last argument names.
-import { serve } from "../serve.mjs"
+import { call, serve } from "../serve.mjs"
 
 const [values, logs, data] = [[], {}, {}]
 let count = 0
 
-const ownSet = (add, field, result) => ({
-  [add]: (body) => void values.push(body[field]),
+const ownSet = (type, field, result) => ({
+  [type]: (body) => void values.push(body[field]),
   read: () => ({ [result]: values })
 })
 const refusal = (code) => ({ type: "error", code })
@@ -15,6 +15,20 @@ const microOperations = {
   append: (key, value) => ((data[key] = [...(data[key] ?? []), value]), value)
 }
 
+const total = async () => (await call("lin-kv", { type: "read", key: "total" })).value ?? 0
+const overwrite = async (value) => void (await call("lin-kv", { type: "write", key: "total", value }))
+const add = async ({ delta }) => {
+  const from = await total()
+  const { type } = await call("lin-kv", {
+    type: "cas",
+    key: "total",
+    from,
+    to: from + delta,
+    create_if_not_exists: true
+  })
+  return type === "error" ? add({ delta }) : undefined
+}
+
 const mistakes = {
   "echoes-a-constant": { echo: () => ({ echo: "constant" }) },
   "counts-ids-alone": { generate: () => ({ id: count++ }) },
@@ -22,6 +36,18 @@ const mistakes = {
   "keeps-its-elements": ownSet("add", "element", "value"),
   "always-answers-zero": { read: () => ({ value: 0 }) },
   "keeps-its-additions": { add: ({ delta }) => void (count += delta), read: () => ({ value: count }) },
+  "adds-without-comparing": {
+    add: async ({ delta }) => overwrite((await total()) + delta),
+    read: async () => ({ value: await total() })
+  },
+  "writes-back-what-it-reads": {
+    add,
+    read: async () => {
+      const value = await total()
+      await overwrite(value)
+      return { value }
+    }
+  },
   "keeps-its-logs": {
     send: ({ key, msg }) => ({ offset: (logs[key] ??= []).push([logs[key].length, msg]) - 1 }),
     poll: ({ offsets }) => ({
