@@ -29,7 +29,8 @@ const releases = [
   "ffd4c6a5",
   "b4bf0508",
   "34cfc8e9",
-  "198b9fe6"
+  "198b9fe6",
+  "5ca26a78"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
