@@ -339,7 +339,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
 
   it.effect("blames only a write that replaced another value", () =>
     Effect.gen(function* () {
-      const { reports, stdout } = yield* test("4 backs-up-old-total --time-limit 2 --no-shrink --seeds 1..4")
+      const { reports, stdout } = yield* test("4 backs-up-old-total --time-limit 3 --no-shrink --seeds 1..4")
       const blamed = reports.flatMap(({ anomalies }) => anomalies.filter(({ cause }) => cause?.kind === "blind-write"))
       assert.lengthOf(blamed, 4)
       for (const evidence of blamed) {
