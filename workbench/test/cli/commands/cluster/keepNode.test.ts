@@ -4,7 +4,7 @@ import { Effect, Exit, Fiber, FileSystem, Latch, Option, Schedule, Scope } from 
 import { ChildProcess } from "effect/process"
 import { keepNode } from "../../../../cli/commands/cluster/startCluster.ts"
 import { ClusterName, subject } from "../../../../nats/NatsCluster.ts"
-import { Nats } from "../../../../nats/Nats.ts"
+import { acquireWhenReady, Nats } from "../../../../nats/Nats.ts"
 import { Refused } from "../../../../nats/NatsError.ts"
 import * as NatsFaults from "../../../../nats/NatsFaults.ts"
 import * as NatsNode from "../../../../nats/NatsNode.ts"
@@ -13,14 +13,17 @@ import * as NatsServer from "../../../../testbed/NatsServer.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { run } from "../../../support/cli/Process.ts"
 
+const cluster = ClusterName.make("test")
+const node = NodeId.make("n0")
+
 /** Keeps n0 running, which is a shell script here. */
 const keep = (program: string) =>
-  keepNode({
-    cluster: ClusterName.make("test"),
-    node: NodeId.make("n0"),
-    dataDir: Option.none(),
-    commandOf: () => ChildProcess.make("sh", ["-c", program])
-  })
+  keepNode({ cluster, node, dataDir: Option.none(), commandOf: () => ChildProcess.make("sh", ["-c", program]) })
+
+/** Takes the name n0 as a starting node does, which waits for a slow server. */
+const takeName = acquireWhenReady(
+  NatsNode.join({ cluster, node, candidate: { challenge: "1", strategy: "echo", build: "1", size: 1 } })
+)
 
 describe.skipIf(!NatsServer.isInstalled)("a supervised node", () => {
   it.live("is restarted if it exited because the server was down, but not if it was stopped", () =>
@@ -76,12 +79,8 @@ describe.skipIf(!NatsServer.isInstalled)("a supervised node", () => {
         printf . >> ${folder}/starts
         while [ ! -e ${folder}/end ]; do sleep 0.02; done
         [ $(wc -c < ${folder}/starts) = 2 ]`
-        const candidate = { challenge: "1", strategy: "echo", build: "1", size: 1 }
         const name = yield* Scope.fork(yield* Effect.scope)
-        yield* Scope.provide(
-          NatsNode.join({ cluster: ClusterName.make("test"), node: NodeId.make("n0"), candidate }),
-          name
-        )
+        yield* Scope.provide(takeName, name)
 
         // The supervisor's first request asks whether the name is taken. It asks again after a second.
         const hasFailed = Latch.makeUnsafe()
@@ -120,8 +119,7 @@ describe.skipIf(!NatsServer.isInstalled)("a supervised node", () => {
       }
       const kept = yield* Effect.forkScoped(Effect.provideService(keep(program), Nats, { ...nats, isConnected }))
       yield* Effect.retry(fileSystem.stat(`${folder}/starts`), Schedule.spaced("20 millis"))
-      const candidate = { challenge: "1", strategy: "echo", build: "1", size: 1 }
-      yield* NatsNode.join({ cluster: ClusterName.make("test"), node: NodeId.make("n0"), candidate })
+      yield* takeName
       isAway = isCutOff
       yield* fileSystem.writeFileString(`${folder}/end`, "")
       assert.isTrue(yield* Fiber.join(kept))
@@ -133,13 +131,15 @@ describe.skipIf(!NatsServer.isInstalled)("a supervised node", () => {
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-keep-" })
-      const [cluster, node] = [ClusterName.make("test"), NodeId.make("n0")]
-      const program = `printf . >> ${folder}/starts; if [ $(wc -c < ${folder}/starts) = 1 ]; then exec sleep 600; fi`
+      // Like a node, the program has no child. The supervisor would wait a second for an orphan that is not reaped.
+      const program = `
+        printf . >> ${folder}/starts
+        if [ ! -e ${folder}/up ]; then exec sleep 600 > ${folder}/up; fi`
       const kept = yield* Effect.forkScoped(keep(program))
-      yield* Effect.retry(fileSystem.stat(`${folder}/starts`), Schedule.spaced("20 millis"))
+      yield* Effect.retry(fileSystem.stat(`${folder}/up`), Schedule.spaced("20 millis"))
       const address = subject(cluster, "process", node)
       yield* NatsFaults.set(address, NatsFaults.condition, "a test", { is: "down" })
-      yield* NatsNode.join({ cluster, node, candidate: { challenge: "1", strategy: "echo", build: "1", size: 1 } })
+      yield* takeName
       yield* NatsFaults.set(address, NatsFaults.condition, "a test", { is: "running" })
       assert.isTrue(yield* Fiber.join(kept))
       assert.strictEqual(yield* fileSystem.readFileString(`${folder}/starts`), "..")
