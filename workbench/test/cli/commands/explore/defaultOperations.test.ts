@@ -48,3 +48,20 @@ layer(NodeServices.layer, { excludeTestServices: true })("the default operations
     })
   )
 })
+
+layer(NodeServices.layer, { excludeTestServices: true })("three operations more than a counter has nodes", (it) => {
+  it.effect.each([
+    { nodes: 2, mistake: "stores-only-the-delta" },
+    { nodes: 2, mistake: "takes-the-total-for-its-share" },
+    { nodes: 3, mistake: "takes-the-total-for-its-share" },
+    { nodes: 3, mistake: "skips-the-third-node" }
+  ])("show with $nodes nodes a counter that $mistake", ({ mistake, nodes }) =>
+    Effect.gen(function* () {
+      const size = ["--nodes", `${nodes}`, "--operations", `${nodes + 3}`, "--waits", "0"]
+      const args = ["explore", "4", ...size, "--bin", programNamed("simplest"), "--", mistake]
+      const { code, output } = yield* ending({}, yield* temporaryDirectory, inject("executable"), ...args)
+      assert.strictEqual(code, 1, output)
+      assert.include(output, "\n  final-read-unacceptable: ")
+    })
+  )
+})

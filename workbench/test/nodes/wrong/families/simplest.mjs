@@ -1,5 +1,5 @@
 // The simplest mistake of each workload, which the last argument names.
-import { call, serve } from "../serve.mjs"
+import { call, me, serve } from "../serve.mjs"
 
 const [values, logs, data] = [[], {}, {}]
 let count = 0
@@ -29,6 +29,11 @@ const add = async ({ delta }) => {
   return type === "error" ? add({ delta }) : undefined
 }
 
+// These three serve a counter with a key for each node.
+const shareOf = async (key) => (await call("lin-kv", { type: "read", key })).value ?? 0
+const store = async (value) => void (await call("lin-kv", { type: "write", key: me.id, value }))
+const sumOf = async (ids) => (await Promise.all(ids.map(shareOf))).reduce((sum, share) => sum + share, 0)
+
 const mistakes = {
   "echoes-a-constant": { echo: () => ({ echo: "constant" }) },
   "counts-ids-alone": { generate: () => ({ id: count++ }) },
@@ -47,6 +52,15 @@ const mistakes = {
       await overwrite(value)
       return { value }
     }
+  },
+  "stores-only-the-delta": { add: ({ delta }) => store(delta), read: async () => ({ value: await sumOf(me.ids) }) },
+  "skips-the-third-node": {
+    add: ({ delta }) => store((count += delta)),
+    read: async () => ({ value: await sumOf(me.ids.slice(0, 2)) })
+  },
+  "takes-the-total-for-its-share": {
+    add: ({ delta }) => store((count += delta)),
+    read: async () => ({ value: (count = await sumOf(me.ids)) })
   },
   "keeps-its-logs": {
     send: ({ key, msg }) => ({ offset: (logs[key] ??= []).push([logs[key].length, msg]) - 1 }),
