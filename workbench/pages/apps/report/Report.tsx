@@ -35,7 +35,7 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
       <div class="wide">
         {whole !== undefined && (
           <p>
-            This is the smallest run that was found to fail like <a href={whole}>the whole run</a>.
+            This is the smallest run that was found to fail like <a href={linkTo(whole)}>the whole run</a>.
           </p>
         )}
         {data.shrunk !== undefined && <h2 class="of-whole">In the whole run</h2>}
@@ -83,7 +83,7 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
         <footer class="muted">
           {files.length > 0 && "Beside this page: "}
           {files.map((file) => (
-            <a href={file.split("/").map(encodeURIComponent).join("/")}>{file}</a>
+            <a href={linkTo(file)}>{file}</a>
           ))}
           {data.shortened > 0 && (
             <p>
@@ -95,6 +95,9 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
     </>
   )
 }
+
+/** The relative address of a file. It names no scheme or host, because a shared program can forge the data of a run. */
+const linkTo = (file: string): string => file.replace(/^\/+/, "").split(/\/+/).map(encodeURIComponent).join("/")
 
 /** The verdict in a few words, and the strip that proves it. */
 const Proof = ({ data, isWhole }: Props & { readonly isWhole: Signal<boolean> }) => {
@@ -170,7 +173,7 @@ const Again = ({
     <section>
       <h2>It fails with less</h2>
       <p>
-        {smallest.inWords} are enough: <a href={smallest.page}>its report</a>
+        {smallest.inWords} are enough: <a href={linkTo(smallest.page)}>its report</a>
       </p>
       {shrunk === undefined && <pre class="script">{smallest.steps.join("\n")}</pre>}
       <Command text={smallest.again} />

@@ -33,7 +33,7 @@ export const filesOf = (code: string): Readonly<Record<string, string>> => ({
 
 /** A program as one file that needs no other: the library takes the place of its import. */
 export const wholeOf = (code: string): string =>
-  `#!/usr/bin/env node\n${code.replace(/^import .* from "\.\/maelstrom\.mjs"$/m, () => library)}`
+  `#!/usr/bin/env node\n${code.replace(/^(#!.*\n)+/, "").replace(/^import .* from "\.\/maelstrom\.mjs"$/m, () => library)}`
 
 const wayOf = (id: string): string => programs[tasks[id]!.way]!
 

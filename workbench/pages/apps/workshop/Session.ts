@@ -9,6 +9,7 @@ import { type Flags, type Scenario, toLink } from "../../../plan/Scenario.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
 import { notStarted, type Progress } from "../../../run/TestProgram.ts"
 import type { Conclusion } from "../../data/Conclusion.ts"
+import * as Moment from "../../data/Moment.ts"
 import { isCalm } from "../../views/Player.tsx"
 import { errorOf, mistakeIn, slipIn } from "./advice.ts"
 import type { Answer, Judged, Test } from "./Answer.ts"
@@ -131,11 +132,26 @@ const endingOf = (text: string): SharedResult | undefined => {
     : undefined
 }
 
+/** The result in a link, or undefined if it is damaged. It is built anew, so the stage can always draw it. */
+const readResult = (json = ""): SharedResult | undefined => {
+  try {
+    const { headline, moment: { badges = {} } = {} }: Partial<SharedResult> = JSON.parse(json)
+    const nodes = Object.keys(badges)
+    const knowing = nodes.filter((node) => badges[node] === "has")
+    return {
+      headline: headline!.map(({ isBad, text }) => ({ text: String(text), isBad })),
+      moment: Moment.ending(nodes, knowing)
+    }
+  } catch {
+    return undefined
+  }
+}
+
 /** Shows the program of the address. If the program of a link is damaged, shows the visitor's own. */
 export const showProgram = async (): Promise<void> => {
   const now = place.peek()
   const linked = now.code === undefined ? undefined : await Saved.unpack(now.code)
-  const seen = now.seen === undefined ? undefined : await Saved.unpack(now.seen)
+  const seen = now.seen === undefined ? undefined : readResult(await Saved.unpack(now.seen))
   if (place.peek() !== now) {
     return
   }
@@ -143,7 +159,7 @@ export const showProgram = async (): Promise<void> => {
   batch(() => {
     place.value = isLost ? { id: now.id, flags: now.flags } : now
     isDamaged.value = isLost || (now.seen !== undefined && seen === undefined)
-    ending.value = seen === undefined || isLost ? undefined : JSON.parse(seen)
+    ending.value = isLost ? undefined : seen
     drafts.value = Saved.draftsOf(now.id)
   })
   const name = linked === undefined ? `${now.id} ${now.draft}` : "link"

@@ -2,13 +2,16 @@
 // oxlint-disable no-await-in-loop -- A visitor takes one step after another.
 import { assert, describe, layer } from "@effect/vitest"
 import { Effect } from "effect"
+import { readFile } from "node:fs/promises"
 import { deflateRawSync } from "node:zlib"
 import type { Page } from "playwright-core"
 import { browserPath, open } from "../../../support/pages/Browser.ts"
 import { Site, siteInBrowser } from "../../../support/pages/Site.ts"
 
+const pack = (text: string) => deflateRawSync(text).toString("base64url")
+
 /** A link as releases up to 0.6.0 made it. */
-const theirs = `3b&code=${deflateRawSync("// Theirs.").toString("base64url")}`
+const theirs = `3b&code=${pack("// Theirs.")}`
 
 const visitor = (page: Page, site: string) => {
   const shown = async () => {
@@ -171,6 +174,56 @@ describe.skipIf(browserPath === undefined)("the workshop's editor", () => {
         }
         assert.strictEqual(await visit(`${theirs}&seen=q1bK`), "// Theirs.")
         assert.include(await page.innerText(".write"), "This link is damaged")
+      })
+    )
+
+    it.effect(
+      "shows the visitor's own program if the result in a link is damaged",
+      story(async ({ page, visit }) => {
+        for (const seen of ["null", "{", "7", "{}", '{"headline":[null]}', '{"headline":[],"moment":null}']) {
+          assert.strictEqual(await visit(`3b&seen=${pack(seen)}`), "// Mine.", seen)
+          assert.include(await page.innerText(".write"), "This link is damaged", seen)
+        }
+        const padded = { headline: [{ text: "It forgot.", isBad: true }], moment: { cut: 1 }, run: {} }
+        assert.strictEqual(await visit(`3b&seen=${pack(JSON.stringify(padded))}`), "// Mine.")
+        assert.include(await page.innerText(".watch h2"), "It forgot.")
+      })
+    )
+
+    it.effect(
+      "saves a program with one #! line, however many it had",
+      story(async ({ more, page, type }) => {
+        for (const count of [0, 1, 2]) {
+          await type(`${"#!/usr/bin/env node\n".repeat(count)}// Saved.`)
+          const [download] = await Promise.all([page.waitForEvent("download"), more("Save as node.mjs")])
+          assert.strictEqual(await readFile(await download.path(), "utf8"), "#!/usr/bin/env node\n// Saved.")
+        }
+      })
+    )
+
+    it.effect(
+      "runs a shared program that cannot put a script or another host into the links of its report",
+      story(async ({ page, visit }) => {
+        const files = ["node-logs/", "//localhost/a", "\\\\localhost/a", "http://localhost", " javascript:0"]
+        const smallest = { page: "//localhost/b", inWords: "Two steps", steps: [], again: "" }
+        const code = `import { Node } from "./maelstrom.mjs"
+          const post = globalThis.postMessage.bind(globalThis)
+          globalThis.postMessage = (answer) => {
+            Object.assign(answer.run?.data.summary ?? {}, ${JSON.stringify({ whole: "javascript:0", files, smallest })})
+            post(answer)
+          }
+          const node = new Node()
+          node.on("echo", (src, { echo }) => ({ echo }))
+          node.run()`
+        await visit(`1&code=${pack(code)}`)
+        await page.click("#run")
+        const [report] = await Promise.all([page.waitForEvent("popup"), page.getByText("Its report").click()])
+        await report.locator(".proof").waitFor()
+        const links = await report.locator("main a").evaluateAll((all) => all.map(({ href }) => href))
+        const folder = new URL(".", page.url()).href
+        assert.isEmpty(links.filter((link) => !link.startsWith(folder)))
+        assert.lengthOf(links, files.length + 2)
+        assert.include(links, `${folder}node-logs/`)
       })
     )
 
