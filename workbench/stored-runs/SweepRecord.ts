@@ -4,10 +4,11 @@
  * The folder `<store>/sweeps/<time>-<challenge>/` contains the record in `sweep.json`, and a line for each failing seed
  * in `failing.jsonl`.
  */
-import { Effect, FileSystem, Option, Order, Path, Schema, Stream } from "effect"
+import { Effect, FileSystem, Option, Order, Path, type PlatformError, Schema, Stream } from "effect"
 import type { StoredFormat } from "../../src/services/storage/StoredFormat.ts"
 import { refusalOfText, versioned } from "../data/versioned.ts"
 import { fromText } from "../data/ExactNumber.ts"
+import { type CannotRun, cannotRun } from "../plan/CannotRun.ts"
 import { seedOf, TestPlan } from "../plan/TestPlan.ts"
 import { Build } from "../plan/Version.ts"
 import * as SeedSet from "../plan/SeedSet.ts"
@@ -61,6 +62,21 @@ const failingName = "failing.jsonl"
 
 export const makeFolder = (store: string, { plan }: SweepRecord) =>
   Effect.flatMap(Path.Path, (path) => makeUnique(path.join(store, folderName), plan.challenge ?? plan.workload))
+
+/** Fails if the folder of a sweep has a link or is a link. A sweep makes no links, and a link may lead out of the store. */
+export const refuseLinks = Effect.fn("SweepRecord.refuseLinks")(function* (
+  folder: string
+): Effect.fn.Return<void, CannotRun | PlatformError.PlatformError, FileSystem.FileSystem> {
+  const fileSystem = yield* FileSystem.FileSystem
+  const names = yield* fileSystem.readDirectory(folder)
+  for (const file of [folder, ...names.map((name) => `${folder}/${name}`)]) {
+    if (yield* Effect.isSuccess(fileSystem.readLink(file))) {
+      return yield* cannotRun(
+        `${file} is a link, and a sweep writes through no link: remove it, or replace it with a copy`
+      )
+    }
+  }
+})
 
 /** Replaces the record in its folder atomically, so that readers never see a partial record. */
 export const save = Effect.fn("SweepRecord.save")(function* (folder: string, record: SweepRecord) {

@@ -76,6 +76,7 @@ const begin = Effect.fnUntraced(function* (plan: TestPlan, { out, resume, seeds 
   for (const folder of resume ? yield* SweepRecord.folders(out) : []) {
     const found = yield* SweepRecord.load(folder)
     if (Option.exists(found, isWanted)) {
+      yield* SweepRecord.refuseLinks(folder)
       yield* lock(folder)
       // The process that had the lock before may have counted more.
       const record = Option.getOrThrow(yield* SweepRecord.load(folder))

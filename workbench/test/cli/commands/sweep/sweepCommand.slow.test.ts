@@ -122,6 +122,34 @@ describe("glomers sweep", () => {
     }).pipe(Effect.provide([Bundle.layer, NodeServices.layer]))
   )
 
+  it.live("refuses to resume a sweep whose folder has a link, or is a link", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const [out, outside] = [yield* temporaryDirectory, yield* temporaryDirectory]
+      const command = ["sweep", "1", "--seeds", "1..1", "--cores", "1", "--out", out]
+      yield* run(command)
+      const [folder = ""] = yield* SweepRecord.folders(out)
+      yield* SweepRecord.save(folder, { ...(yield* Effect.fromOption(yield* SweepRecord.load(folder))), done: [] })
+      yield* fileSystem.writeFileString(`${outside}/notes`, "private")
+      const resumeWith = Effect.fnUntraced(function* (link: string, target: string) {
+        yield* fileSystem.remove(link, { force: true })
+        yield* fileSystem.symlink(`${outside}/${target}`, link)
+        const { code, stderr } = yield* run([...command, "--resume"])
+        assert.strictEqual(yield* fileSystem.readFileString(`${outside}/notes`), "private")
+        assert.strictEqual(code, 2)
+        assert.include(stderr, `${link} is a link`)
+        yield* fileSystem.remove(link)
+      })
+      for (const name of ["sweep.json.new", "failing.jsonl.new", "lock"]) {
+        yield* resumeWith(`${folder}/${name}`, "notes")
+      }
+      yield* resumeWith(`${folder}/failing.jsonl`, "missing")
+      yield* resumeWith(`${folder}/lock.owner`, ".")
+      yield* fileSystem.rename(folder, `${outside}/sweep`)
+      yield* resumeWith(folder, "sweep")
+    }).pipe(Effect.provide([Bundle.layer, NodeServices.layer]))
+  )
+
   it.effect.each([
     { args: ["--resume"], problem: /^glomers: --resume finds no sweep of this command line and build in [^\n]+\n$/ },
     {
