@@ -13,6 +13,9 @@ import * as PublicStep from "./PublicStep.ts"
 /**
  * Like `Raft.replicate`, for an application that keeps its own state and changes it in place.
  *
+ * A value under `Schema.Any`, `Schema.Unknown` or `Schema.Json` is not copied, so the log or a snapshot shares it with
+ * the application. Such a value must not change in place, or the replicas can differ.
+ *
  * @deprecated Use `Raft.replicate`, which keeps the state as a pure fold.
  */
 export const make = <C, A, S>(
