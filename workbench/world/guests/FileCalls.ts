@@ -14,6 +14,21 @@ import { fileURLToPath } from "node:url"
 import { getSystemErrorMap } from "node:util"
 import { constants } from "node:os"
 import { SimulatedFile } from "../disk/SimulatedDisk.ts"
+import {
+  bytesOf,
+  type Content,
+  encodedAs,
+  type Encoding,
+  type FileOptions,
+  flagsOf,
+  nameAs,
+  optionsOf,
+  type PartArguments,
+  partOf,
+  partToRead,
+  partToWrite,
+  type ReadArguments
+} from "./FileArguments.ts"
 import * as Folders from "./Folders.ts"
 import type { Machine } from "./Guest.ts"
 
@@ -31,19 +46,6 @@ export interface Options {
 }
 
 type PathLike = RealFs.PathLike
-type Content = string | NodeJS.ArrayBufferView
-type Encoding = BufferEncoding | "buffer" | null
-
-interface FileOptions extends RealFs.RmOptions {
-  readonly encoding?: Encoding
-  readonly flag?: string
-  readonly flush?: boolean
-  readonly withFileTypes?: boolean
-}
-
-interface Part extends RealFs.ReadOptions {
-  readonly buffer?: NodeJS.ArrayBufferView
-}
 
 /** A path as the program gave it, and its file or folder. `entry` is undefined outside the simulated disk. */
 interface Place {
@@ -57,7 +59,7 @@ interface Place {
 /** The result of a read or write: the number of bytes, and the caller's data. */
 export class Transfer extends Data.Class<{ readonly count: number; readonly data: unknown }> {}
 
-const { O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = RealFs.constants
+const { O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_SYNC, O_TRUNC, O_WRONLY } = RealFs.constants
 const O_ACCMODE = 3
 
 export const make = ({ flush, home, machine, print, program, temporary }: Options) => {
@@ -129,7 +131,8 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
       return bytes.length
     }
     const handle = fileOf(fd, "write", O_RDONLY)
-    folders.write(handle, [bytes], (handle.flags & O_APPEND) !== 0, typeof position === "number" ? position : undefined)
+    const offset = typeof position === "number" && position >= 0 ? position : undefined
+    folders.write(handle, [bytes], (handle.flags & O_APPEND) !== 0, offset)
     if ((handle.flags & O_SYNC) !== 0) {
       flush(handle.file)
     }
@@ -236,8 +239,8 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
     },
     fsync: sync("fsync"),
     fdatasync: sync("fdatasync"),
-    read: (fd: number, first?: NodeJS.ArrayBufferView | Part, ...rest: PartArguments) => {
-      const part = { ...partGiven(...rest), ...(ArrayBuffer.isView(first) ? { buffer: first } : first) }
+    read: (fd: number, ...args: ReadArguments) => {
+      const part = partToRead(...args)
       const buffer = part.buffer ?? Buffer.alloc(16_384)
       return new Transfer({ count: readFrom(fd, [partOf(bytesOf(buffer), part)], part.position), data: buffer })
     },
@@ -246,7 +249,7 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
         const [position, encoding] = rest as unknown as [number?, BufferEncoding?]
         return new Transfer({ count: writeTo(fd, bytesOf(data, encoding), position), data })
       }
-      const part = partGiven(...rest)
+      const part = partToWrite(...rest)
       return new Transfer({ count: writeTo(fd, partOf(bytesOf(data), part), part.position), data })
     },
     readv: (fd: number, data: ReadonlyArray<NodeJS.ArrayBufferView>, position?: number | null) => {
@@ -255,11 +258,11 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
     },
     writev: (fd: number, data: ReadonlyArray<NodeJS.ArrayBufferView>, position?: number | null) =>
       new Transfer({ count: writeTo(fd, Buffer.concat(data.map((each) => bytesOf(each))), position), data }),
-    ftruncate: (fd: number, size = 0) => folders.resize(fileOf(fd, "ftruncate", O_RDONLY).file, size),
+    ftruncate: (fd: number, size = 0) => folders.resize(fileOf(fd, "ftruncate", O_RDONLY).file, Math.max(0, size)),
     truncate: (path: PathLike, size?: number) => using(path, "r+", (fd) => calls.ftruncate(fd, size)),
     readFile: (path: unknown, options?: FileOptions | Encoding) => {
-      const { encoding, flag = "r" } = optionsOf(options)
-      return using(path, flag, (fd) => {
+      const { encoding, flag } = optionsOf(options)
+      return using(path, flag ?? "r", (fd) => {
         const { file, position } = fileOf(fd, "read", O_WRONLY)
         const bytes = Buffer.alloc(Math.max(0, file.size - position))
         readFrom(fd, [bytes])
@@ -267,9 +270,9 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
       })
     },
     writeFile: (path: unknown, data: Content, options?: FileOptions | Encoding) => {
-      const { encoding, flag = "w", flush: isFlushed } = optionsOf(options)
+      const { encoding, flag, flush: isFlushed } = optionsOf(options)
       const bytes = bytesOf(data, encoding)
-      using(path, flag, (fd) => {
+      using(path, flag ?? "w", (fd) => {
         writeTo(fd, bytes)
         if (isFlushed === true) {
           calls.fsync(fd)
@@ -277,7 +280,7 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
       })
     },
     appendFile: (path: unknown, data: Content, options?: FileOptions | Encoding) =>
-      calls.writeFile(path, data, { flag: "a", ...optionsOf(options) }),
+      calls.writeFile(path, data, { ...optionsOf(options), flag: optionsOf(options).flag ?? "a" }),
     stat: stat("stat"),
     lstat: stat("lstat"),
     fstat: (fd: number, options?: RealFs.StatSyncOptions) =>
@@ -292,10 +295,10 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
         throw problem("EACCES", "access", place.text)
       }
     },
-    realpath: (path: PathLike) => {
+    realpath: (path: PathLike, options?: FileOptions | Encoding) => {
       calls.lstat(path)
       const place = locate(path)
-      return place.entry === undefined ? RealFs.realpathSync(place.path) : place.path
+      return nameAs(place.entry === undefined ? RealFs.realpathSync(place.path) : place.path, options)
     },
     readlink: (path: PathLike) => {
       const place = locate(path)
@@ -323,14 +326,14 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
       return found.map((each) => {
         const name = each.slice(start.length).replace(/\/$/, "")
         if (withFileTypes !== true) {
-          return encodedAs(Buffer.from(name), encoding ?? "utf8")
+          return nameAs(name, encoding)
         }
         const { base, dir } = parse(join(place.text, name))
         return new Dirent(base, each.endsWith("/") ? 2 : 1, dir)
       })
     },
-    glob: (pattern: string | ReadonlyArray<string>, { cwd = "." }: { readonly cwd?: PathLike } = {}) =>
-      (calls.readdir(cwd, { recursive: true }) as ReadonlyArray<string>).filter((name) =>
+    glob: (pattern: string | ReadonlyArray<string>, options?: { readonly cwd?: PathLike | null }) =>
+      (calls.readdir(options?.cwd ?? ".", { recursive: true }) as ReadonlyArray<string>).filter((name) =>
         [pattern].flat().some((each) => Path.matchesGlob(name, each as string))
       ),
     opendir: (path: PathLike) => {
@@ -358,10 +361,10 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
       refuse(folders.createFolder(place.entry), "mkdir", place)
       return isRecursive ? first : undefined
     },
-    mkdtemp: (prefix: PathLike) => {
+    mkdtemp: (prefix: PathLike, options?: FileOptions | Encoding) => {
       const letters = Array.from({ length: 6 }, () => Math.floor(random() * 36).toString(36)).join("")
       calls.mkdir(`${String(prefix)}${letters}`)
-      return `${String(prefix)}${letters}`
+      return nameAs(`${String(prefix)}${letters}`, options)
     },
     rename: changing("rename", folders.rename),
     link: changing("link", folders.link),
@@ -432,55 +435,6 @@ const refuse = (reason: Folders.Problem | undefined, call: string, ...places: Re
     throw problem(reason, call, ...(places.map(({ text }) => text) as [string]))
   }
 }
-
-/** Converts flags such as `a+` to bits. */
-const flagsOf = (flags: string | number): number => {
-  if (typeof flags === "number") {
-    return flags
-  }
-  if (!/^(rs?\+?|sr\+?|(w|a)x?\+?|x(w|a)\+?|as\+?|sa\+?)$/.test(flags)) {
-    RealFs.openSync("", flags)
-  }
-  const has = (letter: string, bits: number) => (flags.includes(letter) ? bits : 0)
-  const access = flags.includes("+") ? O_RDWR : flags.includes("r") ? O_RDONLY : O_WRONLY
-  const created = has("w", O_CREAT | O_TRUNC) | has("a", O_CREAT | O_APPEND)
-  return access | created | has("x", O_EXCL) | has("s", O_SYNC)
-}
-
-const optionsOf = (options: FileOptions | Encoding | undefined): FileOptions => {
-  const given = typeof options === "string" ? { encoding: options } : (options ?? {})
-  if (given.encoding && given.encoding !== "buffer" && !Buffer.isEncoding(given.encoding)) {
-    RealFs.readFileSync("", given as { encoding: BufferEncoding })
-  }
-  return given
-}
-
-const bytesOf = (data: Content, encoding?: Encoding): Uint8Array => {
-  if (typeof data !== "string" && !ArrayBuffer.isView(data)) {
-    RealFs.writeFileSync("", data as never)
-  }
-  return typeof data === "string"
-    ? Buffer.from(data, (encoding ?? "utf8") as BufferEncoding)
-    : new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
-}
-
-/** The range of a buffer to read or write, as an object or as separate arguments. */
-type PartArguments = [offset?: number | Part | null, length?: number, position?: number]
-
-const partGiven = (...[given, length, position]: PartArguments): Part =>
-  typeof given === "object" ? { ...given } : { offset: given, length, position }
-
-const partOf = (bytes: Uint8Array, { length, offset }: Part): Uint8Array => {
-  const from = offset ?? 0
-  if (from + (length ?? 0) > bytes.length) {
-    const message = `The value of "length" is out of range. It must be <= ${bytes.length - from}. Received ${length}`
-    throw Object.assign(new RangeError(message), { code: "ERR_OUT_OF_RANGE" })
-  }
-  return bytes.subarray(from, from + (length ?? bytes.length - from))
-}
-
-const encodedAs = (bytes: Buffer, encoding: Encoding | undefined) =>
-  encoding && encoding !== "buffer" ? bytes.toString(encoding) : bytes
 
 const Dirent = RealFs.Dirent as unknown as new (name: string, type: number, parent: string) => RealFs.Dirent
 
