@@ -69,9 +69,12 @@ export const finalRead = (): ((thread: number) => Generator<Read>) => () => {
 /**
  * Repeats every request of a client that gets no reply, or is refused for now. Otherwise the state of a node would go
  * unchecked on a slow or lossy network, or if clients conflict. The wait doubles after each refusal, and differs from
- * client to client.
+ * client to client. `attemptsOf` limits the attempts of a request that gets no reply.
  */
-export const repeating = <Op extends Invocation>({ next, observe }: Generator<Op>): Generator<Op> => {
+export const repeating = <Op extends Invocation>(
+  { next, observe }: Generator<Op>,
+  attemptsOf: (request: Op) => number = () => maxAttempts
+): Generator<Op> => {
   let latest: Op | undefined
   let isRepeated = false
   let timeouts = 0
@@ -90,7 +93,7 @@ export const repeating = <Op extends Invocation>({ next, observe }: Generator<Op
         return
       }
       isRepeated = isTimeout(error)
-        ? ++timeouts < maxAttempts
+        ? ++timeouts < attemptsOf(latest!)
         : type !== "ok" && isRefusedForNow(error) && ++refusals < maxRefusals
       if (!isRepeated) {
         timeouts = 0
