@@ -72,7 +72,7 @@ export const refuseLinks = Effect.fn("SweepRecord.refuseLinks")(function* (
   for (const file of [folder, ...names.map((name) => `${folder}/${name}`)]) {
     if (yield* Effect.isSuccess(fileSystem.readLink(file))) {
       return yield* cannotRun(
-        `${file} is a link, and a sweep writes through no link: remove it, or replace it with a copy`
+        `${file} is a link, which may lead out of the store: remove it, or replace it with a copy`
       )
     }
   }
