@@ -1,5 +1,5 @@
 /** The reads at the end of a test, after faults were healed and the nodes had time to agree. */
-import { Equal } from "effect"
+import { Equal, Predicate } from "effect"
 import { found } from "./findings/Finding.ts"
 import {
   type Call,
@@ -35,8 +35,15 @@ export const unansweredFinalReads = (history: History, options: ClientBinding): 
   return reads
     .filter((read, index) => read.completion?.type !== "ok" && !isRepeated(read, index))
     .map((call) => {
-      const { completion, invocation } = call
-      const answer = completion && Array.isArray(completion.error) && { error: abridge(errorText(completion), 200) }
-      return found({ kind: "unanswered-final-read", node: nodeName(invocation, options), ...answer }, entries(call))
+      const node = nodeName(call.invocation, options)
+      const error = call.completion && answeredError(call.completion, node)
+      return found({ kind: "unanswered-final-read", node, ...(error && { error }) }, entries(call))
     })
+}
+
+/** The error of an operation, unless its client only gave up waiting for `node`. Counters record errors as strings. */
+const answeredError = (completion: ClientOperation, node: string): string | undefined => {
+  const [{ error, f }, text] = [completion, errorText(completion)]
+  const isSilence = text === "net-timeout" || text.startsWith(`timeout: no reply to ${f} from ${node} `)
+  return Array.isArray(error) || (Predicate.isString(error) && !isSilence) ? abridge(text, 200) : undefined
 }
