@@ -4,6 +4,7 @@ import { Init } from "../../src/protocol/Message.ts"
 import { decode, quoted } from "../data/Bodies.ts"
 import type { Proved } from "../checkers/findings/Cause.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
+import { fingerprint } from "../data/fingerprint.ts"
 import { same } from "../data/JsonValue.ts"
 import { getOrInsert } from "../data/MultiMap.ts"
 import { firstWhere } from "../data/Sorted.ts"
@@ -124,8 +125,11 @@ export const sentDuring = (call: Call, messages: ReadonlyArray<Traced>): Readonl
 export const onLink = ({ trace }: Run, src: string, dest: string): ReadonlyArray<Traced> =>
   trace.messages.filter(({ message }) => message.src === src && message.dest === dest)
 
+/** A short key that is equal for messages with the same content. A content may be the whole state of a node. */
+export const contentKeyOf = (traced: Traced): string => fingerprint(Trace.contentOf(traced))
+
 /** A key that is equal for a message and its retransmissions: the sender, the receiver and the content. */
-export const keyOf = (traced: Traced) => `${traced.message.src} ${traced.message.dest} ${Trace.contentOf(traced)}`
+export const keyOf = (traced: Traced) => `${traced.message.src} ${traced.message.dest} ${contentKeyOf(traced)}`
 
 /**
  * For each message's id, the client request that caused the message. A message is assumed to be caused by the message

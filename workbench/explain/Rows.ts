@@ -4,10 +4,10 @@
  */
 import { maxOf } from "../data/Extremes.ts"
 import { isClient } from "../record/isClient.ts"
-import { bodyOf, contentOf, isBetweenServers, type Traced } from "../record/Trace.ts"
+import { bodyOf, isBetweenServers, type Traced } from "../record/Trace.ts"
 import { isException } from "../data/Exceptions.ts"
 import { type Event, haveSameLinks, upTo } from "./Events.ts"
-import { keyOf, onLink, originsOf, type Run } from "./IndexedRun.ts"
+import { contentKeyOf, keyOf, onLink, originsOf, type Run } from "./IndexedRun.ts"
 import { chainTo } from "./Knowledge.ts"
 import type { Proof } from "./Proof.ts"
 import * as Reactions from "./Reactions.ts"
@@ -333,7 +333,7 @@ const signature = (run: Run, row: Row, isExact: boolean): string =>
       traced && [
         [traced.message.src, traced.message.dest].map((end) => (isClient(end) ? "client" : end)),
         isExact && isArrival && originsOf(run)[traced.message.id]?.position,
-        isExact && contentOf(traced),
+        isExact && contentKeyOf(traced),
         [traced, run.trace.replyTo(traced) ?? traced].map(kindOf),
         isArrival ? order === traced.receivedAt : run.trace.fateOf(traced).kind,
         Stores.newerThan(run, traced) !== undefined

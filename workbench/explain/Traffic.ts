@@ -1,7 +1,7 @@
 /** Explains excess traffic by the messages that make up most of it, and slow values by their route. */
 import { arrival } from "../record/Replies.ts"
-import { bodyOf, contentOf, isBetweenServers, type Trace, type Traced } from "../record/Trace.ts"
-import { keyOf, type Reason, type Run, sentOf } from "./IndexedRun.ts"
+import { bodyOf, isBetweenServers, type Trace, type Traced } from "../record/Trace.ts"
+import { contentKeyOf, type Reason, type Run, sentOf } from "./IndexedRun.ts"
 import { chainTo, reach } from "./Knowledge.ts"
 
 /**
@@ -12,11 +12,11 @@ export const repetition = ({ nodes, trace }: Run): Reason | undefined => {
   const last = trace.messages.slice(-10_000).filter(isBetweenServers)
   const ofNodes = last.filter(({ message }) => nodes.includes(message.src))
   const unasked = ofNodes.filter((each) => trace.requestOf(each) === undefined)
-  const own = largest(Map.groupBy(unasked, contentOf).values()).length >= fewestRepeats ? unasked : ofNodes
+  const own = largest(Map.groupBy(unasked, contentKeyOf).values()).length >= fewestRepeats ? unasked : ofNodes
   const lost = own.filter((each) => trace.fateOf(each).kind === "lost")
   const suspects = 2 * lost.length > own.length ? lost : own
-  const alike = largest(Map.groupBy(suspects, contentOf).values())
-  const onLink = largest(Map.groupBy(alike, ({ message: { dest, src } }) => `${src} ${dest}`).values())
+  const alike = largest(Map.groupBy(suspects, contentKeyOf).values())
+  const onLink = largest(Map.groupBy(alike, linkOf).values())
   const [first] = onLink
   const fate = first && trace.fateOf(first)
   const fault = fate?.kind === "lost" ? fate.fault?.description : undefined
@@ -46,6 +46,8 @@ export const repetition = ({ nodes, trace }: Run): Reason | undefined => {
     messages: returned ?? lastArrived(alike, 2)
   }
 }
+
+const linkOf = ({ message: { dest, src } }: Traced): string => `${src} ${dest}`
 
 const lastArrived = (all: ReadonlyArray<Traced>, count: number) =>
   all.filter(({ received }) => received !== undefined).slice(-count)
@@ -77,13 +79,7 @@ export const commonest = ({ trace }: Run): Reason | undefined => {
   const all = trace.messages.filter(isBetweenServers)
   const own = all.filter((each) => trace.requestOf(each) === undefined)
   const alike = largest(Map.groupBy(own, (each) => bodyOf(each).type).values())
-  const arrived = new Map<string, number>()
-  const repeats = own.filter((each) => {
-    const key = keyOf(each)
-    const since = arrived.get(key) ?? Infinity
-    arrived.set(key, Math.min(since, arrival(each)))
-    return since <= each.sent
-  })
+  const repeats = [...Map.groupBy(own, linkOf).values()].flatMap(repeatsAmong)
   const example = alike[Math.floor(alike.length / 2)]
   const [share, replies, repeated] = [alike.length, all.length - own.length, repeats.length].map((part) =>
     percent(part, all.length)
@@ -94,6 +90,17 @@ export const commonest = ({ trace }: Run): Reason | undefined => {
       messages: [example]
     }
   )
+}
+
+/** The messages of one link whose content had already arrived when they were sent. */
+const repeatsAmong = (onLink: ReadonlyArray<Traced>): ReadonlyArray<Traced> => {
+  const arrived = new Map<string, number>()
+  return onLink.filter((each) => {
+    const key = contentKeyOf(each)
+    const since = arrived.get(key) ?? Infinity
+    arrived.set(key, Math.min(since, arrival(each)))
+    return since <= each.sent
+  })
 }
 
 /** Samples writes from the middle of a run, and finds the write that took longest until it could reach every node. */
