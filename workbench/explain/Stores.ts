@@ -9,12 +9,12 @@ import type { Call } from "../record/History.ts"
 import { isClient } from "../record/isClient.ts"
 import { arrival, reaction } from "../record/Replies.ts"
 import { bodyOf, type Traced } from "../record/Trace.ts"
-import * as Accesses from "../world/stores/Accesses.ts"
 import type { Change } from "./Explanation.ts"
 import { endOf, type Reason, type Run } from "./IndexedRun.ts"
 import * as LostCommit from "./LostCommit.ts"
 import { isWrite, type Proof } from "./Proof.ts"
 import * as Relevance from "./Relevance.ts"
+import { restoreAccesses } from "./restoreAccesses.ts"
 import { changeOf, entryOf, shortText } from "./Values.ts"
 
 /**
@@ -81,7 +81,10 @@ const losesCommit = (run: Run, proof: Proof, commit: LostCommit.LostCommit, writ
     reads.findLast(lacksCommit) ??
     accessesOf(run).findLast((each) => !each.isRead && isInTime(each.answer) && lacksCommit(each))!
   const since = write.answer.position
-  return since <= seen.answer.position && writesBefore(seen, since).every(lacksCommit)
+  const between = writesBefore(seen, since)
+  // A restored log may have a gap, in which the commit can have come back.
+  const isUnbroken = (between.at(-1) ?? seen).last !== undefined
+  return since <= seen.answer.position && isUnbroken && between.every(lacksCommit)
 }
 
 /** Whether a client asked for this very write to a register, whatever the register held. Such a write loses nothing. */
@@ -221,11 +224,39 @@ export const changesBy = (run: Run, request: Traced): ReadonlyArray<Change> => {
     : [changeOf(dest, entryOf("", label(bodyOf(request).at("key"))), access.last?.value, access.value)]
 }
 
-/** If this reply of a store contains a stale value, the newer value that the store held at that time. */
+/** If this reply of a store contains or confirms a stale value, the newer value that the store held at that time. */
 export const newerThan = (run: Run, reply: Traced): string | undefined => {
   const access = accessOf(run, reply)
-  return access?.answer === reply && isStale(access) ? shortText(access.last!.value) : undefined
+  const missed = access?.answer === reply && isStale(access) ? access.last : staleConfirmations(run).get(reply)
+  return missed && shortText(missed.value)
 }
+
+/**
+ * The replies to the writes that `seq-kv` executed on an old value of their key, each with the latest write to that
+ * key. Such writes are missing from the log. In a restored log, only a missing cas has certainly had no effect.
+ */
+const staleConfirmations = Function.memoize((run: Run): ReadonlyMap<Traced, Access> => {
+  const [stale, latest] = [new Map<Traced, Access>(), new Map<string, Access>()]
+  for (const reply of run.trace.messages.filter(({ message }) => message.src === "seq-kv")) {
+    const access = accessOf(run, reply)
+    if (access?.isRead === false) {
+      latest.set(access.place.key, access)
+    }
+    const isMissing = access === undefined && ["cas_ok", "write_ok"].includes(bodyOf(reply).type)
+    const request = isMissing ? run.trace.requestOf(reply) : undefined
+    if (request !== undefined) {
+      const body = bodyOf(request)
+      const [key, isCas] = [canonical(body.at("key")), body.type === "cas"]
+      const last = latest.get(key)
+      if (!isCas && !run.accesses?.length) {
+        latest.delete(key)
+      } else if (last !== undefined && !same(last.value, body.at(isCas ? "to" : "value"))) {
+        stale.set(reply, last)
+      }
+    }
+  }
+  return stale
+})
 
 /** Whether a request wrote the value that a key of `seq-kv` had already, which makes no later read fresher. */
 export const isIdleWrite = (run: Run, request: Traced): boolean => {
@@ -239,8 +270,8 @@ export const isIdleWrite = (run: Run, request: Traced): boolean => {
 }
 
 /**
- * A read or a successful write. `value` is undefined if the key did not exist. `last` is the previous write, and `next`
- * the same node's next access to the key.
+ * A read or a successful write. `value` is undefined if the key did not exist. `last` is the previous write, if that is
+ * known, and `next` the same node's next access to the key.
  */
 export interface Access {
   readonly asked: Traced
@@ -261,7 +292,7 @@ export const accessesOf = Function.memoize((run: Run): ReadonlyArray<Access> => 
   // The journal may have been truncated. Without a simulated store, no access was recorded.
   for (const { last = -1, reply, request } of run.accesses?.length
     ? run.accesses.filter(({ reply }) => byId(reply))
-    : replay(run)) {
+    : restoreAccesses(run.trace)) {
     const [asked, answer] = [byId(request)!, byId(reply)!]
     const body = bodyOf(asked)
     const [key, type] = [body.at("key"), body.type]
@@ -286,18 +317,6 @@ export const accessesOf = Function.memoize((run: Run): ReadonlyArray<Access> => 
   }
   return all
 })
-
-/** Restores the log of the stores from their replies, for stored runs and runs of Maelstrom. */
-const replay = ({ trace }: Run): ReadonlyArray<Accesses.Access> => {
-  const { accesses, record } = Accesses.makeLog()
-  for (const reply of trace.messages.filter(({ message }) => message.src.endsWith("-kv"))) {
-    const request = trace.requestOf(reply)
-    if (request !== undefined) {
-      record(request.message, reply.message.body, reply.message.id)
-    }
-  }
-  return accesses
-}
 
 /** The access of each request and reply. A duplicated request is executed twice, and maps to its first access. */
 const byMessage = Function.memoize(
