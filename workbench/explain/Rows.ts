@@ -190,7 +190,8 @@ const waysOf = (run: Run, { suspects, trails }: Subject): Ways => {
     const [reader, carriers] = [answer.message.src, [...followed.carriers]]
     const [hasReached, incoming] = [informed.has(reader), carriers.filter(({ message }) => message.dest === reader)]
     if (value === undefined && suspects.length < 2) {
-      add(Rank.context, incoming.filter(({ receivedAt = Infinity }) => receivedAt < answer.position).slice(-2), -1)
+      const arrived = incoming.filter(({ receivedAt = Infinity }) => receivedAt < answer.position)
+      add(Rank.context, arrived.filter(isBetweenServers).slice(-2), -1)
     }
     // The next message that the link delivered after a loss shows that the sender could have sent the value again.
     const last = value && !hasReached ? incoming.at(-1) : undefined

@@ -113,7 +113,10 @@ export const slowRoute = (run: Run): Reason | undefined => {
     const reached = request && reach(run, request, journal.length, { isDone: isEverywhere })
     const hops = reached && isEverywhere(reached.informed) ? chainTo(reached, [...reached.informed.keys()].at(-1)!) : []
     const { value } = workload.written!(write.invocation)[0]!
-    return hops.length === 0 ? [] : { value, request: request!, hops, took: arrival(hops.at(-1)!) - arrival(request!) }
+    // A request that was passed on in a client's name hides the hops before it.
+    return hops.length === 0 || !hops.every(isBetweenServers)
+      ? []
+      : { value, request: request!, hops, took: arrival(hops.at(-1)!) - arrival(request!) }
   })
   const [slowest] = routes.toSorted((left, right) => right.took - left.took)
   if (slowest === undefined) {

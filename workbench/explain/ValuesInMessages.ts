@@ -2,6 +2,7 @@
 import { Function, Predicate } from "effect"
 import { decode, type Decoded } from "../data/Bodies.ts"
 import { isExactNumber } from "../data/ExactNumber.ts"
+import { fingerprint } from "../data/fingerprint.ts"
 import { untyped } from "../data/JsonValue.ts"
 import { append, getOrInsert } from "../data/MultiMap.ts"
 import { isClient } from "../record/isClient.ts"
@@ -35,6 +36,36 @@ export const finder = <A extends Written>(
     return found
   }
 }
+
+/**
+ * Finds the texts of a message that may stand for a value: the keys of objects, as in a set that Go prints as a map,
+ * and strings. Each result identifies a text and its field. The keys in a log are offsets, so they do not count.
+ */
+export const textsWith = (
+  { hasOffset, key, value }: Written,
+  traced: Traced,
+  { requestOf }: Trace
+): ReadonlyArray<string> => {
+  const [body, sought] = [bodyOf(traced), untyped(value)]
+  const about = key === undefined ? undefined : (body.at("key") ?? bodyOf(requestOf(traced) ?? traced).at("key"))
+  const found: Array<string> = []
+  const add = (text: string, path: ReadonlyArray<Step>): void => {
+    if (key === undefined || (path.length > 0 && isNear(path, untyped(key), about))) {
+      found.push(`${fieldOf(body, path)} ${fingerprint(text)}`)
+    }
+  }
+  if (body.type !== "error") {
+    visit(
+      body,
+      (text, path) => Predicate.isString(text) && numbersIn(text).includes(sought) && add(text, path),
+      (object, path) => !hasOffset && Object.hasOwn(object, sought) && add(sought, path)
+    )
+  }
+  return found
+}
+
+/** The numbers in a text that are not part of a name, such as `n1-7`. */
+const numbersIn = (text: string): ReadonlyArray<string> => text.match(/(?<![\w.-])-?\d+(?:\.\d+)?\b/g) ?? []
 
 /**
  * Returns a check that a value and its key are in the right columns. In a row such as `[key, value, version]`, the
@@ -133,13 +164,20 @@ type Step = { readonly within: object; name: string | number }
 
 /**
  * Visits all primitive values in a body, except for the fields that every message has. A message can have thousands of
- * values, so the path changes in place.
+ * values, so the path changes in place. `seeObject` is called for each object that is not a list.
  */
-const visit = (body: Decoded, see: (value: unknown, path: ReadonlyArray<Step>) => void) => {
+const visit = (
+  body: Decoded,
+  see: (value: unknown, path: ReadonlyArray<Step>) => void,
+  seeObject?: (object: object, path: ReadonlyArray<Step>) => void
+) => {
   const path: Array<Step> = []
   const enter = (json: unknown): void => {
     if (!Predicate.isObjectOrArray(json) || isExactNumber(json)) {
       return see(json, path)
+    }
+    if (!Array.isArray(json)) {
+      seeObject?.(json, path)
     }
     const step: Step = { within: json, name: 0 }
     path.push(step)

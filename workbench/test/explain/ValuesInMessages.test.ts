@@ -1,5 +1,5 @@
 import { assert, it } from "@effect/vitest"
-import { finder } from "../../explain/ValuesInMessages.ts"
+import { finder, textsWith } from "../../explain/ValuesInMessages.ts"
 import * as Trace from "../../record/Trace.ts"
 
 it("a message with a whole database is read only a few times, however many of its keys have the value", () => {
@@ -15,4 +15,16 @@ it("a message with a whole database is read only a few times, however many of it
   ]
   assert.deepStrictEqual([...finder([present, absent], trace, [])(trace.messages[0]!)], [present])
   assert.isBelow(reads, 3 * 300)
+})
+
+it.each([
+  { fields: { key: "9", msg: "2" }, hasOffset: true, count: 1 },
+  { fields: { key: "8", msg: "2" }, hasOffset: true, count: 0 },
+  { fields: { logs: { 9: { 2: 5 } } }, hasOffset: true, count: 0 },
+  { fields: { sets: { 9: { 2: true } } }, hasOffset: false, count: 1 },
+  { fields: { database: { 9: 1, 2: 5 } }, hasOffset: false, count: 0 }
+])("a text stands for the value 2 of key 9 only if it belongs to that key: %j", ({ count, fields, hasOffset }) => {
+  const message = { id: 0, src: "n0", dest: "n1", body: { type: "sync", ...fields } }
+  const trace = Trace.make({ journal: [{ timeNanos: 0, event: "send", message, size: 1 }] as never })
+  assert.lengthOf(textsWith({ key: 9, value: 2, ...(hasOffset && { hasOffset }) }, trace.messages[0]!, trace), count)
 })
