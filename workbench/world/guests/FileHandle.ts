@@ -67,10 +67,16 @@ export class FileHandle extends EventEmitter {
       handle.#release()
       handle.close().then(() => done(), done)
     }
-    const stream = create("", { ...options, fd: handle.fd, fs: { ...handle.#calls.callbacks, close } })
+    // The reference comes first, because a stream with an aborted signal closes during its creation.
     handle.#references += 1
-    handle.#streams.push(stream)
-    return stream
+    try {
+      const stream = create("", { ...options, fd: handle.fd, fs: { ...handle.#calls.callbacks, close } })
+      handle.#streams.push(stream)
+      return stream
+    } catch (error) {
+      handle.#references -= 1
+      throw error
+    }
   }
 
   async #perform(call: Call, args: ReadonlyArray<unknown>): Promise<unknown> {
