@@ -30,7 +30,8 @@ const releases = [
   "b4bf0508",
   "34cfc8e9",
   "198b9fe6",
-  "5ca26a78"
+  "5ca26a78",
+  "4ca7c6ad"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
