@@ -121,7 +121,9 @@ export const make = (workload: WorkloadName, seconds: () => number): Witness => 
           requests.push(request)
           return connection.call(rpc, payload).pipe(
             Effect.ensuring(Effect.sync(() => (request.ended = seconds()))),
-            Effect.tapError((error) => Effect.sync(() => (request.outcome = isAnswer(error) ? "answered" : error))),
+            Effect.tapError((error) =>
+              Effect.sync(() => (request.outcome = isAnswer(workload, rpc.type, error) ? "answered" : error))
+            ),
             Effect.map((reply) => {
               request.outcome = "answered"
               const now = { began, ended: ++events, seconds: request.seconds }
@@ -137,10 +139,13 @@ export const make = (workload: WorkloadName, seconds: () => number): Witness => 
   }
 }
 
-const kindOf = (type: string, { txn }: any): Request["kind"] =>
+/** A request counts as a write unless it only reads data. */
+export const kindOf = (type: string, { txn }: any): Request["kind"] =>
   ["read", "poll", "list_committed_offsets"].includes(type) || txn?.every(([f]: [string]) => f === "r")
     ? "read"
     : "write"
 
-/** These errors are a key-value store's answers. */
-const isAnswer = ({ _tag }: CallError): boolean => _tag === "KeyDoesNotExist" || _tag === "PreconditionFailed"
+/** Only `lin-kv` has errors that answer a request: a key may be missing, and a compare-and-set may find another value. */
+const isAnswer = (workload: WorkloadName, type: string, { _tag }: CallError): boolean =>
+  workload === "lin-kv" &&
+  ((_tag === "KeyDoesNotExist" && type !== "write") || (_tag === "PreconditionFailed" && type === "cas"))

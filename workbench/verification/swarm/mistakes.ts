@@ -2,18 +2,22 @@
 import { Clock, Effect, Layer, Record, Schema } from "effect"
 import type { Check } from "../../../src/challenges/Guarantees.ts"
 import type { WorkloadName } from "../../../src/challenges/Official.ts"
-import { type RpcError, TemporarilyUnavailable } from "../../../src/protocol/RpcError.ts"
+import { PreconditionFailed, type RpcError, TemporarilyUnavailable } from "../../../src/protocol/RpcError.ts"
 import { RpcServer } from "../../../src/protocol/Rpcs.ts"
 import { LwwKv, Node } from "../../../src/index.ts"
 import { isClient } from "../../record/isClient.ts"
 import type { Plant } from "./run.ts"
+import { kindOf } from "./Witness.ts"
 
-/** Plants the mistake of a check. It begins once the passing faults are over, so that they cannot excuse it. */
+/** The mistake of a check has the name of that check. The other mistakes affect only some requests or values. */
+type Mistake = Check | "storeError"
+
+/** Plants a mistake. It begins once the passing faults are over, so that they cannot excuse it. */
 export const plant =
-  (check: Check): Plant =>
+  (mistake: Mistake): Plant =>
   ({ challenge, strategy }, { load, nodes, trouble }) => {
     // A fault may keep reads from showing new writes, and then only an earlier write can be seen twice.
-    const from = check === "uniqueness" ? 0 : trouble.kinds.length === 0 ? load.seconds / 2 : load.seconds
+    const from = mistake === "uniqueness" ? 0 : trouble.kinds.length === 0 ? load.seconds / 2 : load.seconds
     const chosen = nodes.find((id) => !trouble.lasting.some(({ down }) => down.includes(id)))
     let firstNanos: bigint | undefined
     const counts = new Map<string, number>()
@@ -32,7 +36,8 @@ export const plant =
             }
             const nanos = clock.monotonicTimeNanosUnsafe()
             const seconds = Number(nanos - (firstNanos ??= nanos)) / 1e9 - from
-            const wrong = () => mistakes[check]({ ...common, request, right, seconds })
+            const isWrite = kindOf(rpc.type, request) === "write"
+            const wrong = () => mistakes[mistake]({ ...common, isWrite, request, right, seconds })
             return seconds < 0 ? right : Effect.provideService(wrong(), LwwKv, store)
           })
       })
@@ -43,6 +48,7 @@ export const plant =
 /** A request of a client. */
 interface Call {
   readonly request: Json
+  readonly isWrite: boolean
   /** The strategy's own handler for this request. */
   readonly right: Effect.Effect<Json, RpcError>
   readonly format: Format
@@ -54,7 +60,7 @@ interface Call {
   count(event: string): number
 }
 
-const mistakes: { readonly [Name in Check]: (call: Call) => Effect.Effect<Json, RpcError, LwwKv> } = {
+const mistakes: { readonly [Name in Mistake]: (call: Call) => Effect.Effect<Json, RpcError, LwwKv> } = {
   // Every fifth request is refused.
   availability: ({ count, right }) => (count("request") % 5 === 0 ? refusal : right),
   progress: () => refusal,
@@ -76,7 +82,9 @@ const mistakes: { readonly [Name in Check]: (call: Call) => Effect.Effect<Json, 
   isolation: (call) => change(call, call.format.hide, () => true),
   convergence: (call) => change(call, call.format.hide, () => call.isChosen),
   noCrash: ({ count, right }) => (count("request") === 1 ? Effect.andThen(Effect.logError("a mistake"), right) : right),
-  boundedWork: ({ count, right }) => (count("request") <= 3 ? Effect.andThen(Effect.forkDetach(waste), right) : right)
+  boundedWork: ({ count, right }) => (count("request") <= 3 ? Effect.andThen(Effect.forkDetach(waste), right) : right),
+  // Every write fails with the error of a lost compare-and-set.
+  storeError: ({ isWrite, right }) => (isWrite ? Effect.fail(new PreconditionFailed({ text: "a mistake" })) : right)
 }
 
 const refusal = Effect.fail(new TemporarilyUnavailable({ text: "a mistake" }))

@@ -5,6 +5,7 @@ import { type Check, checks, type Fault, notChecked } from "../../../../src/chal
 import * as Profiles from "../../../verification/swarm/Profiles.ts"
 import { judge } from "../../../verification/swarm/judge.ts"
 import { plant } from "../../../verification/swarm/mistakes.ts"
+import type { Outcome } from "../../../verification/swarm/Outcome.ts"
 import { run } from "../../../verification/swarm/run.ts"
 import {
   dependsOn,
@@ -88,4 +89,22 @@ describe("a planted mistake", () => {
       })
     )
   }
+})
+
+/** The first strategy of each workload that runs on several nodes, and the echo. */
+const ofEachWorkload: ReadonlyArray<Subject> = Array.dedupeWith(
+  subjects.filter(({ challenge }) => challenge.flags.nodeCount > 1 || challenge.workload === "echo"),
+  (one, other) => one.challenge.workload === other.challenge.workload
+)
+
+const failedChecks = (outcome: Outcome): ReadonlyArray<Check> => Array.dedupe(judge(outcome).map(({ check }) => check))
+
+describe("a node that answers every write with the error of a lost compare-and-set", () => {
+  const profile: Profiles.Profile = { shape: "plain", level: "memory", faults: [] }
+
+  it.effect.each(sample(ofEachWorkload, 3))("fails availability of $name", (subject) =>
+    Effect.gen(function* () {
+      assert.include(failedChecks(yield* run(subject, "1", profile, plant("storeError"))), "availability")
+    })
+  )
 })
