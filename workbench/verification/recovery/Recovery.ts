@@ -92,7 +92,7 @@ const alwaysMissesAll = ({ fault, subject }: Cell): boolean =>
   fault === "restart without a disk" || (fault === "cut" && subject.strategy.needs.read.includes("the store"))
 
 const recover = Effect.fnUntraced(function* (cell: Cell, cluster: Cluster.Cluster, steady: Steady, carry: number) {
-  const { failures, load, until, witness } = cluster
+  const { damaged, failures, load, until, witness } = cluster
   const { faultSeconds, secondsBefore } = cell
   const faultEnd = secondsBefore + faultSeconds
   const succeedFrom = faultEnd + succeedWithinSeconds + carry
@@ -124,6 +124,7 @@ const recover = Effect.fnUntraced(function* (cell: Cell, cluster: Cluster.Cluste
   const failed = due.filter(({ outcome }) => outcome !== "answered")
   return [
     ...failures,
+    ...damaged,
     ...(failed.length === 0
       ? []
       : [`${failed.length} of ${due.length} requests fail from ${succeedFrom.toFixed(2)} s on`]),

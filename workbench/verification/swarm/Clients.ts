@@ -22,6 +22,8 @@ export interface Clients {
   readonly runFinal: Effect.Effect<void>
   /** Another client, whose calls are not part of the history. */
   connect(node: NodeId): Connection
+  /** Describes the long values that nodes have returned in a changed form. */
+  readonly damaged: ReadonlySet<string>
 }
 
 export interface Options {
@@ -48,8 +50,8 @@ export const make = ({ conditions, isUp, random, recorder, seconds, workload, ..
 
   // A register of `lin-kv` would get the values of a burst again and again, because it has only five.
   const meanLength = () => (workload.name === "lin-kv" ? load : (burst ?? load)).characters
-  const padded = Padding.make(() => Draw.integerBelow(chance, 2 * meanLength()))
-  const connect = (node: NodeId) => options.watch(padded(options.connect(node)))
+  const padding = Padding.make(() => Draw.integerBelow(chance, 2 * meanLength()))
+  const connect = (node: NodeId) => options.watch(padding.wrap(options.connect(node)))
 
   const settings = {
     nodeIds: nodes,
@@ -95,6 +97,7 @@ export const make = ({ conditions, isUp, random, recorder, seconds, workload, ..
 
   return {
     connect,
+    damaged: padding.damaged,
     runWrite: (node) =>
       Effect.suspend(() => {
         let unsent = isUp(node) ? 1 : 0

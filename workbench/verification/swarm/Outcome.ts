@@ -20,6 +20,8 @@ export interface Outcome {
   readonly requests: ReadonlyArray<Request>
   readonly sightings: ReadonlyArray<Sighting>
   readonly setbacks: ReadonlyArray<Setback>
+  /** Describes the long values that nodes have returned in a changed form. */
+  readonly damaged: ReadonlySet<string>
   /** The nodes that are up in the end. */
   readonly remaining: ReadonlyArray<NodeId>
   /** For some final reads, the answer of each remaining node, if it gave one. */

@@ -28,6 +28,7 @@ export const judge = (run: Outcome): ReadonlyArray<Problem> => {
 export const problems = (run: Outcome): ReadonlyArray<Problem> => [
   ...failing("noCrash", run.failures),
   ...anomalies(run),
+  ...failing("consistency", [...run.damaged]),
   ...Availability.problems(run),
   ...failing("freshness", Freshness.problems(run)),
   ...failing("durability", losses(run)),

@@ -1,5 +1,5 @@
 /** For each check, a mistake that has to fail it. A mistake is planted around the handlers of any correct strategy. */
-import { Clock, Effect, Layer, Record, Schema } from "effect"
+import { Clock, Effect, Layer, Predicate, Record, Schema } from "effect"
 import type { Check } from "../../../src/challenges/Guarantees.ts"
 import type { WorkloadName } from "../../../src/challenges/Official.ts"
 import { PreconditionFailed, type RpcError, TemporarilyUnavailable } from "../../../src/protocol/RpcError.ts"
@@ -10,7 +10,7 @@ import type { Plant } from "./run.ts"
 import { kindOf } from "./Witness.ts"
 
 /** The mistake of a check has the name of that check. The other mistakes affect only some requests or values. */
-type Mistake = Check | "storeError"
+type Mistake = Check | "storeError" | "cutValues"
 
 /** Plants a mistake. It begins once the passing faults are over, so that they cannot excuse it. */
 export const plant =
@@ -84,7 +84,8 @@ const mistakes: { readonly [Name in Mistake]: (call: Call) => Effect.Effect<Json
   noCrash: ({ count, right }) => (count("request") === 1 ? Effect.andThen(Effect.logError("a mistake"), right) : right),
   boundedWork: ({ count, right }) => (count("request") <= 3 ? Effect.andThen(Effect.forkDetach(waste), right) : right),
   // Every write fails with the error of a lost compare-and-set.
-  storeError: ({ isWrite, right }) => (isWrite ? Effect.fail(new PreconditionFailed({ text: "a mistake" })) : right)
+  storeError: ({ isWrite, right }) => (isWrite ? Effect.fail(new PreconditionFailed({ text: "a mistake" })) : right),
+  cutValues: ({ right }) => Effect.map(right, cutShort)
 }
 
 const refusal = Effect.fail(new TemporarilyUnavailable({ text: "a mistake" }))
@@ -92,6 +93,10 @@ const refusal = Effect.fail(new TemporarilyUnavailable({ text: "a mistake" }))
 const waste = LwwKv.use((store) =>
   Effect.ignore(store.collection({ key: Schema.String, value: Schema.String }).write("waste", "x".repeat(1_000_000)))
 )
+
+/** Keeps only the beginning of every long text in a reply. */
+const cutShort = (reply: Json): Json =>
+  reply && JSON.parse(JSON.stringify(reply), (_, value) => (Predicate.isString(value) ? value.slice(0, 40) : value))
 
 /** Replaces the right reply if `wrong` has another reply for it, and if `isDue` then. */
 const change = ({ right }: Call, wrong: Change | undefined, isDue: () => boolean) =>

@@ -228,6 +228,7 @@ const phases = Effect.fnUntraced(function* (
     requests,
     sightings: witness.sightings,
     setbacks: witness.setbacks,
+    damaged: clients.damaged,
     remaining,
     replicas,
     finalSeconds,

@@ -108,3 +108,16 @@ describe("a node that answers every write with the error of a lost compare-and-s
     })
   )
 })
+
+describe("a node that cuts long values short", () => {
+  const profile: Profiles.Profile = { shape: "long", level: "memory", faults: [] }
+  const withValues = ofEachWorkload.filter(
+    ({ challenge }) => !["unique-ids", "g-counter", "pn-counter"].includes(challenge.workload)
+  )
+
+  it.effect.each(sample(withValues, 1))("fails consistency of $name", (subject) =>
+    Effect.gen(function* () {
+      assert.deepStrictEqual(failedChecks(yield* run(subject, "1", profile, plant("cutValues"))), ["consistency"])
+    })
+  )
+})
