@@ -16,18 +16,30 @@ export const decidedWithinSeconds: number = succeedWithinSeconds + provingSecond
 
 type Run = Pick<Outcome, "subject" | "conditions" | "requests" | "crashes">
 
-export const problems = (run: Run): ReadonlyArray<Problem> => {
+export const problems = (run: Outcome): ReadonlyArray<Problem> => [...duringLoad(run), ...afterHeal(run)]
+
+const duringLoad = (run: Run): ReadonlyArray<Problem> => {
   const lastSecond = lastSecondOf(run)
   const isOverdue = (request: Request) => request.seconds > dueFrom(run, request) || lastSecond.includes(request)
   const failed = run.requests.find((request) => hasFailed(request) && isOverdue(request))
-  if (failed === undefined) {
-    return []
-  }
-  const text = `${dueFrom(run, failed) < 0 ? "needless failure" : "no recovery"}: ${describe(failed)}`
-  const isStuck = lastSecond.length > 0 && lastSecond.every(hasFailed)
+  return failed === undefined
+    ? []
+    : report(dueFrom(run, failed) < 0 ? "needless failure" : "no recovery", failed, lastSecond)
+}
+
+/** The final writes begin more than {@link succeedWithinSeconds} after the heal, so only a node that stays down excuses them. */
+const afterHeal = (run: Outcome): ReadonlyArray<Problem> => {
+  const due = run.finalWrites.filter((write) => dueFrom(healed(run), write) < Infinity)
+  const failed = due.find(hasFailed)
+  return failed === undefined ? [] : report("no recovery after the heal", failed, due)
+}
+
+/** A failed request breaks `availability`. If all of the `latest` requests have failed, `progress` is broken too. */
+const report = (reason: string, failed: Request, latest: ReadonlyArray<Request>): ReadonlyArray<Problem> => {
+  const isStuck = latest.length > 0 && latest.every(hasFailed)
   return [
-    { check: "availability", text },
-    ...(isStuck ? [{ check: "progress", text: describe(lastSecond[0]!) } as const] : [])
+    { check: "availability", text: `${reason}: ${describe(failed)}` },
+    ...(isStuck ? [{ check: "progress", text: describe(latest[0]!) } as const] : [])
   ]
 }
 
@@ -54,11 +66,15 @@ export const hasEndedEarly = (run: Run): boolean =>
 
 /** Whether a node reaches the needs of a request once all links have healed, though another node may stay down. */
 export const answersInTheEnd = (run: Run, node: NodeId, type: string, kind: Request["kind"] = "read"): boolean => {
+  const times = { seconds: Infinity, ended: Infinity }
+  return dueFrom(healed(run), { node, type, kind, log: undefined, outcome: "pending", ...times }) < Infinity
+}
+
+/** The run without its lasting cuts of links. */
+const healed = (run: Run): Run => {
   const { trouble } = run.conditions
   const lasting = trouble.lasting.filter(({ kind }) => kind === "crashStop")
-  const healed = { ...run, conditions: { ...run.conditions, trouble: { ...trouble, lasting } } }
-  const times = { seconds: Infinity, ended: Infinity }
-  return dueFrom(healed, { node, type, kind, log: undefined, outcome: "pending", ...times }) < Infinity
+  return { ...run, conditions: { ...run.conditions, trouble: { ...trouble, lasting } } }
 }
 
 /** The requests of the load's last second whose nodes reach their needs. */

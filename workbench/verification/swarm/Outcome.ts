@@ -18,6 +18,8 @@ export interface Outcome {
   readonly crashes: ReadonlyArray<{ readonly node: NodeId; readonly seconds: number }>
   /** The requests of the load. */
   readonly requests: ReadonlyArray<Request>
+  /** One write for each remaining node, after the final reads. Only a run in which a lasting fault has healed has them. */
+  readonly finalWrites: ReadonlyArray<Request>
   readonly sightings: ReadonlyArray<Sighting>
   readonly setbacks: ReadonlyArray<Setback>
   /** Describes the long values that nodes have returned in a changed form. */

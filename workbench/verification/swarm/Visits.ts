@@ -6,7 +6,10 @@ import type * as Seeds from "../../world/time/Seeds.ts"
 import type { Clients } from "./Clients.ts"
 import type { Conditions } from "./Conditions.ts"
 import { timeBelow } from "./Trouble.ts"
-import type { Witness } from "./Witness.ts"
+import type { Request, Witness } from "./Witness.ts"
+
+/** With this pause, writes are no more frequent than in the slowest steady load, so they are not a burst. */
+const writeGap = "100 millis"
 
 export const make = (conditions: Conditions, clients: Clients, witness: Witness, random: Seeds.Source) => {
   const { load, nodes, trouble } = conditions
@@ -32,8 +35,18 @@ export const make = (conditions: Conditions, clients: Clients, witness: Witness,
   const before = (seconds: number) =>
     (isIdle ? nodes : []).map((node) => ({ seconds: seconds - timeBelow(random, 1.5), effect: visit(node) }))
 
+  /** Sends a node operations until one of them is a write, and returns that write. A node that is down gets no request. */
+  const writeAt = Effect.fnUntraced(function* (node: NodeId): Effect.fn.Return<ReadonlyArray<Request>> {
+    const count = witness.requests.length
+    yield* Effect.delay(clients.runWrite(node), writeGap)
+    const sent = witness.requests.slice(count)
+    return sent[0]?.kind === "read" ? yield* writeAt(node) : sent
+  })
+
   return {
     visit,
+    /** Writes at one node after another, so that the writes do not race. No other request may be sent meanwhile. */
+    writeAtAll: Effect.map(Effect.forEach(nodes, writeAt), (writes) => writes.flat()),
     /** Visits all nodes around the heal of the lasting faults. */
     around: (heal: Effect.Effect<unknown>) => Effect.all([isIdle ? visitAll : Effect.void, heal, visitAll]),
     /** The visits before each crash, and around each heal. */

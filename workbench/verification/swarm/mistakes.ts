@@ -10,14 +10,17 @@ import type { Plant } from "./run.ts"
 import { kindOf } from "./Witness.ts"
 
 /** The mistake of a check has the name of that check. The other mistakes affect only some requests or values. */
-type Mistake = Check | "storeError" | "cutValues"
+type Mistake = Check | "storeError" | "cutValues" | "refusedWrites"
 
-/** Plants a mistake. It begins once the passing faults are over, so that they cannot excuse it. */
+/**
+ * Plants a mistake, which begins `fromSeconds` after the first request. By default it begins once the passing faults are
+ * over, so that they cannot excuse it.
+ */
 export const plant =
-  (mistake: Mistake): Plant =>
+  (mistake: Mistake, fromSeconds?: number): Plant =>
   ({ challenge, strategy }, { load, nodes, trouble }) => {
     // A fault may keep reads from showing new writes, and then only an earlier write can be seen twice.
-    const from = mistake === "uniqueness" ? 0 : trouble.kinds.length === 0 ? load.seconds / 2 : load.seconds
+    const byDefault = mistake === "uniqueness" ? 0 : trouble.kinds.length === 0 ? load.seconds / 2 : load.seconds
     const chosen = nodes.find((id) => !trouble.lasting.some(({ down }) => down.includes(id)))
     let firstNanos: bigint | undefined
     const counts = new Map<string, number>()
@@ -35,7 +38,7 @@ export const plant =
               return right
             }
             const nanos = clock.monotonicTimeNanosUnsafe()
-            const seconds = Number(nanos - (firstNanos ??= nanos)) / 1e9 - from
+            const seconds = Number(nanos - (firstNanos ??= nanos)) / 1e9 - (fromSeconds ?? byDefault)
             const isWrite = kindOf(rpc.type, request) === "write"
             const wrong = () => mistakes[mistake]({ ...common, isWrite, request, right, seconds })
             return seconds < 0 ? right : Effect.provideService(wrong(), LwwKv, store)
@@ -85,7 +88,8 @@ const mistakes: { readonly [Name in Mistake]: (call: Call) => Effect.Effect<Json
   boundedWork: ({ count, right }) => (count("request") <= 3 ? Effect.andThen(Effect.forkDetach(waste), right) : right),
   // Every write fails with the error of a lost compare-and-set.
   storeError: ({ isWrite, right }) => (isWrite ? Effect.fail(new PreconditionFailed({ text: "a mistake" })) : right),
-  cutValues: ({ right }) => Effect.map(right, cutShort)
+  cutValues: ({ right }) => Effect.map(right, cutShort),
+  refusedWrites: ({ isWrite, right }) => (isWrite ? refusal : right)
 }
 
 const refusal = Effect.fail(new TemporarilyUnavailable({ text: "a mistake" }))

@@ -1,6 +1,7 @@
 /**
  * One run of the swarm test. The load goes on through the trouble, and then until the cluster has recovered and its
  * writes have arrived. Only then do the lasting faults end. After a quiet time, all nodes are asked for their data.
+ * If a lasting fault has healed, each node finally gets a write.
  */
 import { Array, Duration, Effect, Fiber, FiberSet, Logger, type Random, References } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
@@ -217,17 +218,18 @@ const phases = Effect.fnUntraced(function* (
         (answers) => ({ read, answers })
       )
   )
-  const { history } = recorder
+  // No read follows the final writes, so the checks of the data must not see those writes.
+  const data = { history: [...recorder.history], sightings: [...witness.sightings], setbacks: [...witness.setbacks] }
+  const finalWrites = hasLastingCut(trouble) ? yield* visits.writeAtAll : []
   return {
     subject,
     conditions,
-    history,
+    ...data,
     meter,
     failures: [...problems],
     crashes,
     requests,
-    sightings: witness.sightings,
-    setbacks: witness.setbacks,
+    finalWrites,
     damaged: clients.damaged,
     remaining,
     replicas,
@@ -265,5 +267,8 @@ const isTrickling = ({ load }: Conditions.Conditions, meter: Meter, seconds: num
   (load.shape === "trickle" && seconds < 150 && meter.messages < 600)
 
 /** The heartbeats of Raft cost a run much time, so it gets less, unless a node has only just returned. */
-const secondsToAgree = (subject: Subject, { lasting }: Trouble.Trouble): number =>
-  hasLeader(subject) && lasting.every(({ links }) => links.length === 0) ? 3 : Freshness.arriveWithinSeconds
+const secondsToAgree = (subject: Subject, trouble: Trouble.Trouble): number =>
+  hasLeader(subject) && !hasLastingCut(trouble) ? 3 : Freshness.arriveWithinSeconds
+
+/** Whether a lasting fault cuts links. Those links heal after the load, whereas a node that is down stays down. */
+const hasLastingCut = ({ lasting }: Trouble.Trouble): boolean => lasting.some(({ links }) => links.length > 0)

@@ -121,3 +121,29 @@ describe("a node that cuts long values short", () => {
     })
   )
 })
+
+const named = (name: string): Subject => subjects.find((subject) => subject.name === name)!
+
+describe("a cluster that refuses every write once a lasting fault has healed", () => {
+  const cases: ReadonlyArray<readonly [Subject, Check, ...ReadonlyArray<Fault>]> = [
+    ...ofEachWorkload
+      .filter(({ challenge }) => challenge.flags.nodeCount > 1)
+      .map((subject) => [subject, "availability", "lastingPartition"] as const),
+    [named("3c replicated"), "availability", "linkFailure", "crashStop"],
+    // An exception of this strategy waives `availability`.
+    [named("4 cas"), "progress", "storePartition"]
+  ]
+
+  for (const [subject, check, ...faults] of sample(cases)) {
+    it.effect(`fails ${check} of ${subject.name}, with [${faults.join(", ")}]`, () =>
+      Effect.gen(function* () {
+        const profile: Profiles.Profile = { shape: "plain", level: "memory", faults }
+        const right = yield* run(subject, "1", profile)
+        assert.deepStrictEqual(failedChecks(right), [])
+
+        const wrong = yield* run(subject, "1", profile, plant("refusedWrites", right.finalSeconds - 1))
+        assert.include(failedChecks(wrong), check)
+      })
+    )
+  }
+})
