@@ -81,10 +81,7 @@ const losesCommit = (run: Run, proof: Proof, commit: LostCommit.LostCommit, writ
     reads.findLast(lacksCommit) ??
     accessesOf(run).findLast((each) => !each.isRead && isInTime(each.answer) && lacksCommit(each))!
   const since = write.answer.position
-  const between = writesBefore(seen, since)
-  // A restored log may have a gap, in which the commit can have come back.
-  const isUnbroken = (between.at(-1) ?? seen).last !== undefined
-  return since <= seen.answer.position && isUnbroken && between.every(lacksCommit)
+  return since <= seen.answer.position && writesBefore(seen, since).every(lacksCommit)
 }
 
 /** Whether a client asked for this very write to a register, whatever the register held. Such a write loses nothing. */
@@ -233,7 +230,7 @@ export const newerThan = (run: Run, reply: Traced): string | undefined => {
 
 /**
  * The replies to the writes that `seq-kv` executed on an old value of their key, each with the latest write to that
- * key. Such writes are missing from the log. In a restored log, only a missing cas has certainly had no effect.
+ * key. Such writes are missing from the log.
  */
 const staleConfirmations = Function.memoize((run: Run): ReadonlyMap<Traced, Access> => {
   const [stale, latest] = [new Map<Traced, Access>(), new Map<string, Access>()]
@@ -246,11 +243,8 @@ const staleConfirmations = Function.memoize((run: Run): ReadonlyMap<Traced, Acce
     const request = isMissing ? run.trace.requestOf(reply) : undefined
     if (request !== undefined) {
       const body = bodyOf(request)
-      const [key, isCas] = [canonical(body.at("key")), body.type === "cas"]
-      const last = latest.get(key)
-      if (!isCas && !run.accesses?.length) {
-        latest.delete(key)
-      } else if (last !== undefined && !same(last.value, body.at(isCas ? "to" : "value"))) {
+      const last = latest.get(canonical(body.at("key")))
+      if (last !== undefined && !same(last.value, body.at(body.type === "cas" ? "to" : "value"))) {
         stale.set(reply, last)
       }
     }
@@ -270,8 +264,8 @@ export const isIdleWrite = (run: Run, request: Traced): boolean => {
 }
 
 /**
- * A read or a successful write. `value` is undefined if the key did not exist. `last` is the previous write, if that is
- * known, and `next` the same node's next access to the key.
+ * A read or a successful write. `value` is undefined if the key did not exist. `last` is the previous write, and `next`
+ * the same node's next access to the key.
  */
 export interface Access {
   readonly asked: Traced

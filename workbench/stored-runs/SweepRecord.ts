@@ -63,7 +63,7 @@ const failingName = "failing.jsonl"
 export const makeFolder = (store: string, { plan }: SweepRecord) =>
   Effect.flatMap(Path.Path, (path) => makeUnique(path.join(store, folderName), plan.challenge ?? plan.workload))
 
-/** Fails if the folder of a sweep has a link or is a link. A sweep makes no links, and a link may lead out of the store. */
+/** Fails if a sweep's folder has a link or is a link, which may lead out of the store. A sweep makes no links. */
 export const refuseLinks = Effect.fn("SweepRecord.refuseLinks")(function* (
   folder: string
 ): Effect.fn.Return<void, CannotRun | PlatformError.PlatformError, FileSystem.FileSystem> {

@@ -47,18 +47,11 @@ type Change = readonly [log: string, offset: number]
 const fall = (log: string, to = 12): ReadonlyArray<Change> => [15, to].map((offset) => [log, offset])
 const rise = (log: string): ReadonlyArray<Change> => fall(log).toReversed()
 
-type Options = { readonly stale?: number; readonly store?: string }
-
 /**
  * Explains that n0 lists offset 12 of a log, although it has acknowledged offset 15. The nodes store the changes in
  * between. If `stale` is given, n0 reads the value of that change while it lists the offset.
  */
-const explainLoss = (
-  form: Form,
-  log: string,
-  changes: ReadonlyArray<Change>,
-  { stale, store = "seq-kv" }: Options = {}
-) => {
+const explainLoss = (form: Form, log: string, changes: ReadonlyArray<Change>, stale?: number) => {
   const { ask, call, explain } = script("kafka")
   const offsets: Record<string, number> = {}
   const writes = changes.map(([changed, offset], at) => {
@@ -68,13 +61,13 @@ const explainLoss = (
   })
   const committed = Record.map(offsets, () => 15)
   const commit = call(0, { type: "commit_offsets", offsets: committed }, [committed, 12], {}, undefined, {}, () => {
-    writes.forEach(({ key }) => ask("n0", store, { type: "read", key }, { type: "error", code: 20 }))
-    writes.forEach(({ key, node, value }) => ask(node, store, { type: "write", key, value }, { type: "write_ok" }))
+    writes.forEach(({ key }) => ask("n0", "seq-kv", { type: "read", key }, { type: "error", code: 20 }))
+    writes.forEach(({ key, node, value }) => ask(node, "seq-kv", { type: "write", key, value }, { type: "write_ok" }))
   })
   const request = { type: "list_committed_offsets", keys: [log] }
   const list = call(0, request, [log], { offsets: { [log]: 12 } }, undefined, {}, () => {
     if (stale !== undefined) {
-      ask("n0", store, { type: "read", key: writes[stale]!.key }, { type: "read_ok", value: writes[stale]!.value })
+      ask("n0", "seq-kv", { type: "read", key: writes[stale]!.key }, { type: "read_ok", value: writes[stale]!.value })
     }
   })
   const facts = { key: log, committed: "15", listed: "12", since: commit.index, entry: list.index }
@@ -101,12 +94,8 @@ describe.each(grid)("a lost commit of log $log in $name", ({ log, name, other })
   })
 
   it("is not blamed on a write whose loss a later write repaired", () => {
-    const { cause, naming } = explainLoss(form, log, [...fall(log, 11), ...fall(log)], { store: "lin-kv" })
+    const { cause, naming } = explainLoss(form, log, [...fall(log, 11), ...fall(log)])
     assert.containSubset(cause, { kind: "blind-write", ...naming(3) })
-  })
-
-  it("has no cause if seq-kv may have executed the repairing write on an old state", () => {
-    assert.isUndefined(explainLoss(form, log, [...fall(log, 11), ...fall(log)]).cause)
   })
 
   it("has no cause if only another log's offset was lowered", () => {
@@ -114,9 +103,9 @@ describe.each(grid)("a lost commit of log $log in $name", ({ log, name, other })
   })
 
   it("is blamed on a stale read only if that read missed the commit", () => {
-    const { cause, naming } = explainLoss(form, log, rise(log), { stale: 0 })
+    const { cause, naming } = explainLoss(form, log, rise(log), 0)
     assert.containSubset(cause, { kind: "stale-read", ...naming(1) })
-    assert.isUndefined(explainLoss(form, log, [[log, 12], ...rise(other)], { stale: 1 }).cause)
+    assert.isUndefined(explainLoss(form, log, [[log, 12], ...rise(other)], 1).cause)
   })
 })
 

@@ -68,21 +68,21 @@ describe("the steps of a test and of its stored run", () => {
   it("show a write of an old value if its node had read a newer value", () =>
     assert.containSubset(notesOf([...overtaken, ["n0", read], ["n0", write(1)]], 0.99).stored, { before: "2" }))
 
-  it("mark a write on an old state only if the store has recorded that", () =>
-    assert.deepStrictEqual(notesOf([...overtaken, ["n0", write(1)]]), {
-      tested: { ...none, newer: "2" },
-      stored: none
-    }))
+  it("mark a write on an old state if the store has recorded that", () =>
+    assert.deepStrictEqual(notesOf([...overtaken, ["n0", write(1)]]).tested, { ...none, newer: "2" }))
 
-  it.each([0, 0.5, 0.99])("never contradict each other, with a freshness of %s", (freshness) => {
-    const bodies = [read, write(1), write(2), write(3), cas(1, 1), cas(2, 2), cas(2, 1)]
+  it("show a blind write that brings an old value back", () => {
+    const notes = { ...none, before: "2", after: "1" }
+    assert.deepStrictEqual(notesOf([...overtaken, ["n0", write(1)]], 0.99), { tested: notes, stored: notes })
+  })
+
+  it.each([0, 0.5, 0.99])("agree on every read and cas, with a freshness of %s", (freshness) => {
+    const bodies = [read, cas(1, 1), cas(2, 2), cas(3, 3), cas(1, 2), cas(2, 1), cas(2, 3)]
     const choices = ["n0", "n1"].flatMap((node) => bodies.map((body): Request => [node, body]))
     const longer = (requests: ReadonlyArray<Request>) => choices.map((next) => requests.concat([next]))
     for (const requests of longer(overtaken).flatMap(longer).flatMap(longer)) {
       const { stored, tested } = notesOf(requests, freshness)
-      for (const part of ["before", "after", "newer"] as const) {
-        assert.oneOf(stored[part], [undefined, tested[part]], JSON.stringify(requests))
-      }
+      assert.deepStrictEqual(stored, tested, JSON.stringify(requests))
     }
   })
 })

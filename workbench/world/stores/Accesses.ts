@@ -1,6 +1,6 @@
 /** The log of the key-value stores: their reads and successful writes in order, and which write replaced which. */
 import type { Message } from "../../../src/protocol/Message.ts"
-import { decode, type Decoded, type Raw } from "../../data/Bodies.ts"
+import { decode, type Raw } from "../../data/Bodies.ts"
 import { canonical } from "../../data/JsonValue.ts"
 
 /**
@@ -21,16 +21,12 @@ export const makeLog = () => {
   const record = ({ body: request, dest, id = -1 }: Request, answer: Raw, reply: number): void => {
     const [body, { type: outcome }] = [decode(request), decode(answer)]
     if (body.type === "read" || outcome === "write_ok" || outcome === "cas_ok") {
-      const key = placeOf(dest, body)
+      const key = `${dest} ${canonical(body.at("key") ?? null)}`
       const index = accesses.push({ request: id, reply, last: lastWrites.get(key) }) - 1
       if (body.type !== "read") {
         lastWrites.set(key, index)
       }
     }
   }
-  /** Forgets the last write to the key of a request, because the value of that key is no longer known. */
-  const forget = ({ body, dest }: Request): void => void lastWrites.delete(placeOf(dest, decode(body)))
-  return { accesses, forget, record }
+  return { accesses, record }
 }
-
-const placeOf = (store: string, request: Decoded): string => `${store} ${canonical(request.at("key") ?? null)}`
