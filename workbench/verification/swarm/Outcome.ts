@@ -12,7 +12,7 @@ export interface Outcome {
   readonly subject: Subject
   readonly conditions: Conditions
   readonly history: History
-  readonly meter: Meter
+  readonly meter: Pick<Meter, "longest" | "reached" | "sent" | "useful" | "waiting">
   /** The nodes that did not start, that ended, or that logged an error. */
   readonly failures: ReadonlyArray<string>
   readonly crashes: ReadonlyArray<{ readonly node: NodeId; readonly seconds: number }>
@@ -30,7 +30,7 @@ export interface Outcome {
   readonly replicas: ReadonlyArray<{ readonly read: View["read"]; readonly answers: ReadonlyArray<string | undefined> }>
   /** The time at which the final reads began. */
   readonly finalSeconds: number
-  /** The simulated time of the whole run. */
+  /** The simulated time of the run, without the final writes. */
   readonly seconds: number
 }
 

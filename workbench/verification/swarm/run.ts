@@ -220,12 +220,15 @@ const phases = Effect.fnUntraced(function* (
   )
   // No read follows the final writes, so the checks of the data must not see those writes.
   const data = { history: [...recorder.history], sightings: [...witness.sightings], setbacks: [...witness.setbacks] }
+  // The time of those writes must not raise the traffic that idle nodes may cause either.
+  const { longest, reached, sent, useful, waiting } = meter
+  const work = { meter: { longest, reached, sent, useful, waiting }, seconds: seconds() }
   const finalWrites = hasLastingCut(trouble) ? yield* visits.writeAtAll : []
   return {
     subject,
     conditions,
     ...data,
-    meter,
+    ...work,
     failures: [...problems],
     crashes,
     requests,
@@ -233,8 +236,7 @@ const phases = Effect.fnUntraced(function* (
     damaged: clients.damaged,
     remaining,
     replicas,
-    finalSeconds,
-    seconds: seconds()
+    finalSeconds
   } satisfies Outcome
 })
 

@@ -147,3 +147,11 @@ describe("a cluster that refuses every write once a lasting fault has healed", (
     )
   }
 })
+
+it.effect("the final writes do not raise the traffic that a run may cause", () =>
+  Effect.gen(function* () {
+    const profile: Profiles.Profile = { shape: "plain", level: "memory", faults: ["lastingPartition"] }
+    const { finalWrites, seconds } = yield* run(named("3c replicated"), "1", profile)
+    assert.isAtMost(seconds, finalWrites[0]!.seconds)
+  })
+)
