@@ -17,23 +17,27 @@ interface Route {
   readonly arrivals: Map<string, number>
 }
 
-/** The forwarded requests, which repeat an id. A message without an id belongs to its client's latest request. */
+/**
+ * The forwarded requests. A client itself sends only to its own node, each time with a new id. A forwarded request
+ * without one of those ids belongs to its client's latest request.
+ */
 export const of = Function.memoize(({ isSetup, trace }: Run): ReadonlyMap<Traced, Forward> => {
   const forwards = new Map<Traced, Forward>()
   const asked = trace.messages.filter(({ message }) => isClient(message.src))
   for (const ofClient of Map.groupBy(asked, ({ message }) => message.src).values()) {
-    if (ofClient.every(({ message }) => message.dest === ofClient[0]!.message.dest)) {
+    const ownNode = ofClient[0]!.message.dest
+    if (ofClient.every(({ message }) => message.dest === ownNode)) {
       continue
     }
     const byId = new Map<string, Route>()
     let latest: Route | undefined
     for (const request of ofClient.filter((each) => !isSetup(each))) {
       const [{ id }, { dest }] = [bodyOf(request), request.message]
-      if (id !== undefined && !byId.has(id)) {
+      if (dest === ownNode && id !== undefined && !byId.has(id)) {
         latest = { original: request, arrivals: new Map() }
         byId.set(id, latest)
       }
-      const route = id === undefined ? latest : byId.get(id)
+      const route = id === undefined ? latest : (byId.get(id) ?? latest)
       if (route === undefined) {
         continue
       }
@@ -52,3 +56,7 @@ export const of = Function.memoize(({ isSetup, trace }: Run): ReadonlyMap<Traced
 export const originalsOf = (run: Run, requests: ReadonlyArray<Traced>): ReadonlyArray<Traced> => [
   ...new Set(requests.map((request) => of(run).get(request)?.original ?? request))
 ]
+
+/** Whether a request got no reply. A forwarded request needs none if its original has a reply. */
+export const isUnanswered = (run: Run, request: Traced): boolean =>
+  [request, ...originalsOf(run, [request])].every((each) => run.trace.replyTo(each) === undefined)

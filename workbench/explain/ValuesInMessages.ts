@@ -64,8 +64,9 @@ export const textsWith = (
   return found
 }
 
-/** The numbers in a text that are not part of a name, such as `n1-7`. */
-const numbersIn = (text: string): ReadonlyArray<string> => text.match(/(?<![\w.-])-?\d+(?:\.\d+)?\b/g) ?? []
+/** The numbers in a text that are not part of a name, such as `n1-7` or `n1:7`. */
+const numbersIn = (text: string): ReadonlyArray<string> =>
+  text.match(/(?<![\w.-]|\b[nc]\d+[:/#@|])-?\d+(?:\.\d+)?\b/g) ?? []
 
 /**
  * Returns a check that a value and its key are in the right columns. In a row such as `[key, value, version]`, the

@@ -21,7 +21,7 @@ const unawareness = /cannot have known|No message with/
 describe("a request that a node passes on in its client's name", () => {
   it.each(
     [["n1"], ["n2", "n1"], ["n1", "n2"]].flatMap((route) =>
-      [{ msg_id: 0 }, {}].flatMap((id) => [true, false].map((isPlain) => ({ route, id, isPlain })))
+      [{ msg_id: 0 }, { msg_id: 99 }, {}].flatMap((id) => [true, false].map((isPlain) => ({ route, id, isPlain })))
     )
   )("informs its receivers: %j", ({ id, isPlain, route }) => {
     const { facts, hints } = explained(({ send }) => {
@@ -30,6 +30,10 @@ describe("a request that a node passes on in its client's name", () => {
     })
     assert.notMatch([...facts, ...hints].join(), unawareness)
   })
+
+  it.each([{ msg_id: 0 }, { msg_id: 99 }, {}])("needs no answer if the client has its reply: %j", (id) =>
+    assert.notMatch(JSON.stringify(explained(({ send }) => send("c0", "n1", { ...request, ...id }))), /never answered/i)
+  )
 
   it("counts as sent while it is under way", () => {
     const { facts } = explained(({ send }) => send("c0", "n1", { ...request, msg_id: 0 }, false))

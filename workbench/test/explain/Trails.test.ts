@@ -38,7 +38,7 @@ describe.each(forms)("a value that also travels as $seen", ({ seen }) => {
 })
 
 describe("a value is still followed", () => {
-  it.each(["n7", "n0-7", "17", "7a", "0.7", "7.5", { 17: true }])("past the text %j", (seen) =>
+  it.each(["n7", "n0-7", "n0:7", "c12/7", "17", "7a", "0.7", "7.5", { 17: true }])("past the text %j", (seen) =>
     assert.containSubset(factsOf({ beforeRead: sync("n0", "n1", seen) }), [{ kind: "absent", isOver: true }])
   )
 
