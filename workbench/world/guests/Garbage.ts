@@ -16,7 +16,11 @@ export const beforeStart = (): void => {
   // The time of a collection must not count against another guest.
   if (hasNodeEnded && !isAnyComputing()) {
     hasNodeEnded = false
-    collectWhile(() => hasGrown() && !isFutile())
+    if (hasGrown()) {
+      // A collection may free other garbage but no realm. Those realms must not pass for memory that is alive.
+      const before = realmCount()
+      collectWhile(() => (hasGrown() || realmCount() >= before) && !isFutile())
+    }
   }
 }
 
@@ -63,6 +67,8 @@ const isCrowded = (): boolean => {
   const statistics = getHeapStatistics()
   return usedBytes() > maxBytes / 2 || statistics.used_heap_size > statistics.heap_size_limit / 3
 }
+
+const realmCount = (): number => getHeapStatistics().number_of_native_contexts
 
 const usedBytes = (): number => {
   const statistics = getHeapStatistics()

@@ -69,6 +69,21 @@ const delaying = `${counting}
     collect(options)
   }`
 
+/** Lets the first collection free 60 MiB of other garbage, but keeps every realm until the second collection. */
+const freeingOther = `${delaying}
+  let collections = 0
+  const keeping = vm.createContext
+  vm.createContext = (...args) => {
+    if (kept?.length === 2) globalThis.other = new Array(60 * 2 ** 17).fill(0.5)
+    return keeping(...args)
+  }
+  syncBuiltinESMExports()
+  globalThis.gc = (options) => {
+    globalThis.other = undefined
+    if (++collections === 2) kept = undefined
+    collect(options)
+  }`
+
 const covering = `${counting}
   import { Session } from "node:inspector"
   globalThis.session = new Session()
@@ -84,6 +99,11 @@ it("forces only one collection under coverage, which keeps every ended node", ()
 it("still frees ended nodes after the collections of one start have freed none", () => {
   const { used } = memoryOf("array.mjs", { runs: 36, restarts: 0 }, delaying)
   assert.isBelow(used.at(-1) - used[0], 400)
+})
+
+it("repeats a collection that has freed other garbage, but no ended node", () => {
+  const { used } = memoryOf("buffer.mjs", { runs: 30, restarts: 0 }, freeingOther)
+  assert.isBelow(Math.max(...used) - used[0], 400)
 })
 
 describe.each(Object.keys(nodes))("the ended nodes of %s", (file) => {
