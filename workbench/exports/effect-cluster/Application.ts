@@ -83,7 +83,7 @@ export interface DataCentre<Size extends number = number> extends Pick<
   readonly runners: Readonly<Types.TupleOf<Size, Runner>>
   readonly database: {
     readonly id: string
-    /** Queries the database immediately, bypassing the network. */
+    /** Queries the database immediately, bypassing the network and the lock of an open transaction. */
     query(sql: string, ...params: ReadonlyArray<string | number | null>): ReadonlyArray<Record<string, unknown>>
   }
   /** Injects random faults. Completes when all faults have ended and every runner is up. */

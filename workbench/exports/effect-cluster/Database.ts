@@ -8,10 +8,10 @@ import { Context, Effect, Layer, Record, Result, Stream } from "effect"
 import * as Reactivity from "effect/reactivity/Reactivity"
 import { SqlClient, type SqlConnection, SqlError, Statement } from "effect/sql"
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite"
-import { isDeepStrictEqual } from "node:util"
 import { getOrInsert } from "../../data/MultiMap.ts"
 import { epochMillis, type VirtualTime } from "../../world/time/VirtualTime.ts"
 import type { Connection, Port } from "./Connections.ts"
+import * as Transaction from "./Transaction.ts"
 
 /** Queries the database, bypassing the network. Only unsafe integers, such as message ids, are returned as `bigint`. */
 export const query =
@@ -27,28 +27,34 @@ const plain = (value: unknown): unknown =>
 
 export const hostName = "database"
 
-type Run = (prepare: (sql: string) => StatementSync) => unknown
-
-/** A session, with the statements of its open transaction and their results. */
+/** A client's connection to the database. */
 interface Session {
-  readonly done: Array<{ readonly run: Run; readonly result: unknown }>
-  isSuspended: boolean
+  readonly transaction: Transaction.Transaction
   /** Whether the session has used a table that does not belong to Effect's cluster. */
   isApplication: boolean
 }
 
-interface Query {
+interface Query extends Transaction.Statement {
   readonly session: Session
-  readonly run: Run
   /** Resumes the client with the result. */
   readonly finish: (result: Result.Result<unknown, unknown>) => void
 }
 
 export const serve = (port: Port, time: VirtualTime): DatabaseSync => {
   const sqlite = new DatabaseSync(":memory:")
-  replaceTime(sqlite, () => new Date(epochMillis + time.nowNanos() / 1e6).toISOString())
+  /** The time that the running statement sees. A replayed statement sees the time of its first execution. */
+  let statementNanos: number | undefined
+  replaceTime(sqlite, () => new Date(epochMillis + (statementNanos ?? time.nowNanos()) / 1e6).toISOString())
   const prepared = new Map<string, StatementSync>()
-  const prepare = (sql: string) => getOrInsert(prepared, sql, () => sqlite.prepare(sql))
+  const engine: Transaction.Engine = {
+    sqlite,
+    perform: ({ run, sql }, nanos) => {
+      statementNanos = nanos
+      const result = Result.try(() => run(getOrInsert(prepared, sql, () => sqlite.prepare(sql))))
+      statementNanos = undefined
+      return result
+    }
+  }
 
   /** The session with an open transaction, and the queries of other sessions that wait for that transaction. */
   let holder: Session | undefined
@@ -58,24 +64,13 @@ export const serve = (port: Port, time: VirtualTime): DatabaseSync => {
   const open = new Map<Connection<() => void>, Session>()
 
   const execute = (query: Query, connection: Connection<() => void>): void => {
-    const { finish, run, session } = query
+    const { finish, session } = query
     if ((holder ?? session) !== session || (session.isApplication && (open.get(connection) ?? session) !== session)) {
       return void waiting.push(() => execute(query, connection))
     }
-    const result = Result.try(() => {
-      if (session.isSuspended) {
-        session.isSuspended = false
-        if (!session.done.every(({ result, run }) => isDeepStrictEqual(run(prepare), result))) {
-          throw new Error("could not serialize access due to a concurrent update")
-        }
-      }
-      const result = run(prepare)
-      session.done.push({ run, result })
-      return result
-    })
+    const result = Transaction.execute(session.transaction, engine, query, time.nowNanos())
     connection.send("result", [], () => finish(result))
     if (!sqlite.isTransaction) {
-      session.done.length = 0
       if (session.isApplication) {
         open.delete(connection)
       }
@@ -89,8 +84,7 @@ export const serve = (port: Port, time: VirtualTime): DatabaseSync => {
     const last = statements
     time.after(session.isApplication ? busyNanos : idleNanos, () => {
       if (statements === last && holder === session) {
-        session.isSuspended = true
-        sqlite.exec("ROLLBACK")
+        Transaction.suspend(session.transaction, engine)
         release()
       }
     })
@@ -105,10 +99,7 @@ export const serve = (port: Port, time: VirtualTime): DatabaseSync => {
   return sqlite
 }
 
-/**
- * SQLite has one global lock. To imitate row locks, a transaction that is idle for this long gives way to others. When
- * it continues, its statements are executed again, and it fails if their results differ.
- */
+/** SQLite has one global lock. To imitate row locks, a transaction that is idle for this long is suspended. */
 const idleNanos = 200e6
 
 /** A transaction of the application keeps the lock for as long as SQLite's client waits for a lock. */
@@ -119,12 +110,11 @@ export const client = (port: Port): Layer.Layer<SqlClient.SqlClient> => {
   const server = port.connect<Query, () => void>(hostName, (reply) => reply?.())
 
   const connection = (): SqlConnection.Connection => {
-    const session: Session = { done: [], isSuspended: false, isApplication: false }
+    const session: Session = { transaction: Transaction.make(), isApplication: false }
     const all = (sql: string, params: ReadonlyArray<unknown>, form: "rows" | "arrays" | "raw") =>
       Effect.withFiber<any, SqlError.SqlError>(({ context }) =>
         Effect.callback((resume) => {
-          const run: Run = (prepare) => {
-            const statement = prepare(sql)
+          const run: Query["run"] = (statement) => {
             statement.setReadBigInts(Context.get(context, SqlClient.SafeIntegers))
             statement.setReturnArrays(form === "arrays")
             const method = form === "raw" && statement.columns().length === 0 ? "run" : "all"
@@ -134,7 +124,7 @@ export const client = (port: Port): Layer.Layer<SqlClient.SqlClient> => {
             resume(Effect.try({ try: () => Result.getOrThrow(result), catch: toSqlError }))
           session.isApplication ||= /\b(INTO|FROM|UPDATE)\b/i.test(sql) && !sql.includes("cluster_")
           const shown = sql.trim().replaceAll(/\s+/g, " ")
-          server.send(nameOf(shown), [shown, ...params.map(String)], { session, run, finish })
+          server.send(nameOf(shown), [shown, ...params.map(String)], { session, sql, run, finish })
         })
       )
     const rows: SqlConnection.Connection["execute"] = (sql, params, transform) =>
