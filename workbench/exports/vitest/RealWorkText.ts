@@ -1,4 +1,4 @@
-/** Describes the real timers and I/O for which a simulation has waited in vain. */
+/** Describes how real timers and I/O may have failed a simulation. */
 import * as Site from "./Site.ts"
 
 /** Names these resources of Node, or else a promise, and the remedies. `places` are further lines that started them. */
@@ -24,6 +24,12 @@ export const abandoned = (
     "TestClock.withLive, which stops simulated time until the effect ends."
   ]
 }
+
+/** Explains why a failure stands although the second run has passed, and names the remedy. */
+export const discardedPass: ReadonlyArray<string> = [
+  "A second run passed, but does not count, because state that the first run left behind may have helped it.",
+  "If the first run only waited for an import() or a connection, load modules and open connections before the test."
+]
 
 interface Kind {
   /** The types that `node:async_hooks` gives to such resources. */
