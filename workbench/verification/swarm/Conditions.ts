@@ -91,7 +91,8 @@ export const draw = (subject: Subject, profile: Profiles.Profile, random: Random
       rushes
     ),
     trouble,
-    limits: shape === "bursts" ? limits : withRoomToWait(limits, load)
+    // A burst may fill the queues. Under a lasting fault, the ordinary load would fill them too, and keep them full.
+    limits: shape === "bursts" && trouble.lasting.length === 0 ? limits : withRoomToWait(limits, load)
   }
 }
 
