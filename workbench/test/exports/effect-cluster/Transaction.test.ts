@@ -62,7 +62,18 @@ const perform = (sql: SqlClient.SqlClient, owner: number, { end, last, steps }: 
   return Effect.map(Effect.exit(end === "timeout" ? limited : transaction), (exit) => ({ exit, hasReachedEnd }))
 }
 
+const reasonOf = (effect: Effect.Effect<unknown, SqlError.SqlError>) =>
+  Effect.map(Effect.flip(effect), ({ reason }) => reason._tag)
+
+const until = (isDone: () => boolean) => Effect.repeat(Effect.sleep(100), { until: isDone })
+
 const options = { runners: 2, shardingConfig: { shardsPerGroup: 2 }, timeLimit: "4 minutes" } as const
+
+/** Runs a program in the test's own member, without faults. */
+const run = <A, E>(program: (sql: SqlClient.SqlClient) => Effect.Effect<A, E, Scope.Scope>) =>
+  Application.run(Layer.empty, { ...options, runners: 1 }, { seed: "1" }, () =>
+    Effect.flatMap(withTables, program)
+  ).pipe(Effect.flatMap(({ exit }) => exit))
 
 describe("a transaction in the database of it.runners", () => {
   it.live.prop(
@@ -76,7 +87,6 @@ describe("a transaction in the database of it.runners", () => {
       Effect.gen(function* () {
         const results = new Map<number, Effect.Success<ReturnType<typeof perform>>>()
         let [processes, answering, hasBegun] = [0, 0, false]
-        const until = (isDone: () => boolean) => Effect.repeat(Effect.sleep(100), { until: isDone })
         // Both runners and the test's own member build this layer.
         const work = Effect.gen(function* () {
           const [sql, process] = [yield* withTables, processes++]
@@ -95,7 +105,7 @@ describe("a transaction in the database of it.runners", () => {
         })
         // A transaction that hangs cannot be interrupted, so the end of the run must not wait for it.
         const layer = Layer.effectDiscard(Effect.forkDetach(work))
-        const run = yield* Application.run(layer, options, { seed: `${seed}` }, ({ database, runners }) =>
+        const finished = yield* Application.run(layer, options, { seed: `${seed}` }, ({ database, runners }) =>
           Effect.gen(function* () {
             hasBegun = true
             for (const { beginMillis, runner, seconds } of pauses) {
@@ -107,7 +117,7 @@ describe("a transaction in the database of it.runners", () => {
             return database.query("SELECT owner, step FROM rows ORDER BY step")
           })
         )
-        const rows = yield* run.exit
+        const rows = yield* finished.exit
 
         for (const [owner, { end, last, steps }] of transactions.entries()) {
           const { exit, hasReachedEnd } = results.get(owner)!
@@ -126,11 +136,6 @@ describe("a transaction in the database of it.runners", () => {
       }),
     { arbitrary: { runs: 40, maxShrinks: 10 } }
   )
-
-  const run = <A, E>(program: (sql: SqlClient.SqlClient) => Effect.Effect<A, E, Scope.Scope>) =>
-    Application.run(Layer.empty, { ...options, runners: 1 }, { seed: "1" }, () =>
-      Effect.flatMap(withTables, program)
-    ).pipe(Effect.flatMap(({ exit }) => exit))
 
   const beginnings = {
     "reads the time": (sql: SqlClient.SqlClient) =>
@@ -154,8 +159,6 @@ describe("a transaction in the database of it.runners", () => {
   it.live("reports a violated constraint only for the statement that violates it", () =>
     run(
       Effect.fnUntraced(function* (sql) {
-        const reasonOf = (effect: Effect.Effect<unknown, SqlError.SqlError>) =>
-          Effect.map(Effect.flip(effect), ({ reason }) => reason._tag)
         const reasons: Array<string> = []
         const ended = Effect.gen(function* () {
           yield* insert(sql, 0, 0)
