@@ -2,6 +2,7 @@
 import { Cause, Effect } from "effect"
 import { type Answer, type Judged, officialTests, type Request, type Test } from "./Answer.ts"
 import { notStarted, type Progress } from "../../../run/TestProgram.ts"
+import * as Stacks from "../../../world/guests/Stacks.ts"
 import * as NodeRun from "./NodeRun.ts"
 
 const send = (answer: Answer) => globalThis.postMessage(answer)
@@ -70,7 +71,7 @@ const failed = (problem: string, log: ReadonlyArray<string> = []) => ({ kind: "f
 const rejection = Effect.callback<Answer>((resume, signal) => {
   const onRejection = (event: PromiseRejectionEvent) => {
     event.preventDefault()
-    const log = event.reason instanceof Error ? event.reason.stack?.split("\n") : []
+    const log = event.reason instanceof Error ? Stacks.traceOf(event.reason).split("\n") : []
     resume(Effect.succeed(failed(`${String(event.reason)}. Nothing catches this error. Is “await” missing?`, log)))
   }
   globalThis.addEventListener("unhandledrejection", onRejection, { signal, once: true })

@@ -1,0 +1,68 @@
+/**
+ * Gives errors the stack traces of V8 in every browser, because all readers of a node's log expect that form.
+ *
+ * In Firefox and Safari, a stack trace lacks the error's message, and a frame reads `name@address:line:column`. Safari
+ * also gives no address and no line to code that came from `eval`.
+ */
+
+/** The message of an error, and below it the error's frames. */
+export const traceOf = (error: Error): string => {
+  if (isV8) {
+    return error.stack ?? error.message
+  }
+  const frames = Array.from(String(error.stack).matchAll(/^(.*?)@(.+)(:\d+:\d+)$/gm), ([, name, address, position]) => {
+    const file = filesByAddress.get(address!) ?? address!
+    // The only other blob is the worker's own script.
+    return file.startsWith("blob:") ? [] : `    at ${name || "<anonymous>"} (${file}${position})`
+  })
+  return [String(error), ...frames.flat().slice(0, maxFrames)].join("\n")
+}
+
+/**
+ * Evaluates the code of a function, which sees only globals. Stack traces have the lines of that code.
+ *
+ * Safari omits the frame of a function that ends with a tail call, so its traces can lack the innermost line.
+ */
+export const compile = (code: string, file: string): unknown => {
+  if (functionsByCode.has(code)) {
+    return functionsByCode.get(code)
+  }
+  // This also throws any syntax error. `new Function` would shift the line numbers of errors by two.
+  // oxlint-disable-next-line no-eval
+  const evaluated: unknown = (0, eval)(code)
+  if (isV8) {
+    return evaluated
+  }
+  functionsByCode.set(code, importAsScript(code, file) ?? evaluated)
+  return functionsByCode.get(code)
+}
+
+const isV8 = String(new Error("probe").stack).startsWith("Error: probe")
+
+/** The limit of V8. A failure shows only the end of a node's log, from which more frames would push the message. */
+const maxFrames = 10
+
+/** The name of the file that each imported script stands for. */
+const filesByAddress = new Map<string, string>()
+
+/** An import is slow, and a search starts thousands of nodes. Each call of a function still has its own variables. */
+const functionsByCode = new Map<string, unknown>()
+
+/** Evaluates code as a script of the worker, which has lines even in Safari. Undefined if the browser refuses it. */
+const importAsScript = (code: string, file: string): unknown => {
+  const worker = globalThis as unknown as { importScripts(address: string): void; __receive?(value: unknown): void }
+  // The script makes a call, because Firefox would name every anonymous function after the target of an assignment.
+  const address = URL.createObjectURL(new Blob([`__receive(${code})`], { type: "text/javascript" }))
+  filesByAddress.set(address, file)
+  let imported: unknown
+  worker.__receive = (value): void => void (imported = value)
+  try {
+    worker.importScripts(address)
+    return imported
+  } catch {
+    return undefined
+  } finally {
+    delete worker.__receive
+    URL.revokeObjectURL(address)
+  }
+}
