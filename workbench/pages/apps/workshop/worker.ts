@@ -53,7 +53,13 @@ const passed: Answer = { kind: "passed", tests: officialTests, isOver: true }
 globalThis.addEventListener("message", ({ data }: MessageEvent<Request>) => {
   const answered = answer(data).pipe(
     Effect.catchTag("NodeFailed", ({ exchange, line, log, node, text }) =>
-      Effect.succeed({ ...failed(text, log), node, ...(exchange && { exchange }), ...(line && { line }) })
+      Effect.succeed({
+        ...failed(text, log),
+        node,
+        ...(exchange && { exchange }),
+        // Safari gives every error a `line` of its own, which is a number.
+        ...(typeof line === "string" && line !== "" && { line })
+      })
     ),
     Effect.catch(({ text }) => Effect.succeed(failed(text))),
     Effect.catchCause((cause) => Effect.succeed(failed(Cause.pretty(cause).split("\n")[0]!))),
