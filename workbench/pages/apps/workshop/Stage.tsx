@@ -31,6 +31,11 @@ export const Stage = () => {
   if (now.kind === "judged") {
     return <JudgedRun run={now.run} />
   }
+  const ending = Session.ending.value
+  // The result that came with a link needs no run, so even an old browser shows it.
+  if (neededBrowsers !== undefined && (now.kind === "failed" || ending === undefined)) {
+    return <Scene headline={[{ text: "This browser is too old.", isBad: true }]} reason={<p>{neededBrowsers}</p>} />
+  }
   if (now.kind === "failed") {
     return (
       <Scene headline={[{ text: "Your program stopped.", isBad: true }]} reason={<Reason text={now.text} />}>
@@ -41,7 +46,6 @@ export const Stage = () => {
       </Scene>
     )
   }
-  const ending = Session.ending.value
   if (ending !== undefined && progress === undefined) {
     return (
       <Scene {...ending} reason={<p>This is how it ended for the author of this program. Run it to see why.</p>}>
@@ -61,6 +65,9 @@ export const Stage = () => {
     />
   )
 }
+
+/** The sentence that names the supported browsers, if the check in `page.html` has found this browser too old. */
+const neededBrowsers = document.querySelector("#too-old:not([hidden]) span")?.textContent
 
 const inWords = (now: NonNullable<typeof Session.progress.value>): string =>
   now === "judging"

@@ -179,6 +179,35 @@ async function later() {
       }).pipe(Effect.scoped)
     )
 
+    it.effect.each([
+      ["JSON.isRawJSON", "delete JSON.isRawJSON"],
+      ["light-dark()", 'CSS.supports = (...parts) => !parts.join().includes("light-dark")']
+    ])("says at once that a browser without %s is too old, and blames no program", ([, removal]) =>
+      Effect.gen(function* () {
+        const { page } = yield* open("about:blank")
+        yield* Effect.promise(() => page.addInitScript(removal!))
+        yield* goTo(page, "1")
+        assert.strictEqual((yield* textOf(page, "h2")).trim(), "This browser is too old.")
+        assert.include(yield* textOf(page, ".reason"), "Chrome 123, Firefox 135 or Safari 18.4")
+        yield* write(page, "nonsense()")
+        yield* Effect.promise(() => page.locator("#run").click())
+        yield* Effect.promise(() => page.locator(".cm-lintRange-error").waitFor())
+        assert.strictEqual((yield* textOf(page, "h2")).trim(), "This browser is too old.")
+      }).pipe(Effect.scoped)
+    )
+
+    it.effect("says that a browser is too old even if the page's script fails in it", () =>
+      Effect.gen(function* () {
+        const { page } = yield* open("about:blank")
+        const site = yield* Site
+        yield* Effect.promise(() =>
+          page.addInitScript("delete JSON.isRawJSON; delete Element.prototype.replaceChildren")
+        )
+        yield* Effect.promise(() => page.goto(`file://${site}/workshop.html`))
+        assert.match(yield* textOf(page, "main"), /^This browser is too old\. The workshop needs /)
+      }).pipe(Effect.scoped)
+    )
+
     it.effect("tests a program in WebAssembly that is dropped on it, or says in a line why it cannot", () =>
       Effect.gen(function* () {
         const { page } = yield* openWorkshop("1")
