@@ -58,7 +58,9 @@ export const make = ({ onChange, onRun }: { readonly onChange: () => void; reado
     // The page opens a dropped file. CodeMirror would also paste it into the program.
     EditorView.domEventHandlers({ drop: ({ dataTransfer }) => dataTransfer?.files[0] !== undefined }),
     EditorView.updateListener.of(({ docChanged }) => docChanged && onChange()),
-    keymap.of([{ key: "Mod-Enter", run: () => (onRun(), true) }, ...defaultKeymap, ...historyKeymap])
+    // The page names Ctrl on every system. On a Mac, "Mod" is Cmd.
+    keymap.of(["Ctrl-Enter", "Mod-Enter"].map((key) => ({ key, run: () => (onRun(), true) }))),
+    keymap.of([...defaultKeymap, ...historyKeymap])
   ]
   const view = new EditorView({ extensions })
   const left = new Map<string, EditorState>()

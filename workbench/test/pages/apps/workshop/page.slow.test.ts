@@ -208,6 +208,18 @@ async function later() {
       }).pipe(Effect.scoped)
     )
 
+    it.effect.each(["Control+Enter", "Meta+Enter"])("runs the program on a Mac with %s", (keys) =>
+      Effect.gen(function* () {
+        const { page } = yield* open("about:blank")
+        yield* Effect.promise(() =>
+          page.addInitScript('Object.defineProperty(navigator, "platform", { value: "MacIntel" })')
+        )
+        yield* goTo(page, "1")
+        yield* Effect.promise(() => page.locator(".cm-content").press(keys))
+        assert.notInclude(yield* textOf(page, "h2"), "It knows nothing yet.")
+      }).pipe(Effect.scoped)
+    )
+
     it.effect("tests a program in WebAssembly that is dropped on it, or says in a line why it cannot", () =>
       Effect.gen(function* () {
         const { page } = yield* openWorkshop("1")
