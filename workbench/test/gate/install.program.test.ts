@@ -6,7 +6,7 @@ import { assert, describe, it, onTestFinished } from "@effect/vitest"
 import { root } from "../support/sourceFiles.ts"
 
 /** Starts the gate on a machine without its tools, on which every installer records its call and fails. */
-const gate = (CI: string) => {
+const gate = (CI: string, args = ["--all"]) => {
   const folder = mkdtempSync(join(tmpdir(), "glomers-gate-"))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   for (const name of "awk bash cut dirname env id mktemp rm sed sh sort timeout touch xargs echo".split(" ")) {
@@ -16,7 +16,7 @@ const gate = (CI: string) => {
     writeFileSync(join(folder, name), `#!/bin/sh\necho "${name} $*" >>'${folder}/calls'\nexit 1\n`, { mode: 0o755 })
   }
   const env = { CI, HOME: folder, PATH: folder }
-  const { stderr, stdout } = spawnSync(join(root, ".ci/run"), ["--all"], { env, encoding: "utf8" })
+  const { stderr, stdout } = spawnSync(join(root, ".ci/run"), args, { env, encoding: "utf8" })
   return { stderr, stdout, calls: readFileSync(join(folder, "calls"), "utf8") }
 }
 
@@ -26,6 +26,15 @@ describe("the gate", () => {
     assert.include(stderr, "The gate needs Ruby. To install it: sudo apt-get install ruby\n")
     assert.notMatch(calls, /^(apt-get|rustup|sudo) /m)
     assert.match(calls, /^npm ci /m)
+  })
+
+  it("needs Firefox and WebKitGTK only in its long form", () => {
+    const { stderr } = gate("")
+    assert.include(stderr, "sudo apt-get install firefox-esr\n")
+    assert.include(stderr, "sudo apt-get install webkit2gtk-driver xvfb\n")
+    const short = gate("", []).stderr
+    assert.include(short, "sudo apt-get install chromium\n")
+    assert.notMatch(short, /firefox|webkit|xvfb/)
   })
 
   it("ends its output with its failures", () => {

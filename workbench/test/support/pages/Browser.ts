@@ -4,11 +4,15 @@ import { existsSync } from "node:fs"
 import { delimiter, join } from "node:path"
 import { chromium } from "playwright-core"
 
+/** The path of the first program on the PATH that has one of these names. */
+export const onPath = (...names: ReadonlyArray<string>) =>
+  (process.env["PATH"] ?? "")
+    .split(delimiter)
+    .flatMap((folder) => names.map((name) => join(folder, name)))
+    .find((file) => existsSync(file))
+
 /** The path of the browser. Undefined if none is installed, which is reported once. */
-export const browserPath = (process.env["PATH"] ?? "")
-  .split(delimiter)
-  .flatMap((folder) => ["chromium", "chromium-browser", "google-chrome"].map((name) => join(folder, name)))
-  .find((file) => existsSync(file))
+export const browserPath = onPath("chromium", "chromium-browser", "google-chrome")
 
 if (browserPath === undefined) {
   process.stderr.write("There is no Chromium here: no page was looked at.\n")

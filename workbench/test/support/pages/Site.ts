@@ -15,7 +15,8 @@ const build = once("pages", (folder) => run(root, "node", "tools/build/site.ts",
   Effect.map((folder) => join(folder, "site"))
 )
 
-/** The services of tests that look at the site. */
-export const siteInBrowser = Layer.merge(Layer.effect(Site, build), sharedBrowser).pipe(
-  Layer.provideMerge(NodeServices.layer)
-)
+/** The services of tests that start a browser of their own. */
+export const builtSite = Layer.provideMerge(Layer.effect(Site, build), NodeServices.layer)
+
+/** The services of tests that look at the site in Chromium. */
+export const siteInBrowser = Layer.merge(builtSite, sharedBrowser)
