@@ -22,23 +22,26 @@ type Misfit = {
   /** Whether the operation found 0, which no operation had written, while the key may still have been empty. */
   isUnwrittenZero?: true
   /** The writes of `Writers`, and a failed write of the value that the operation found. */
-  source?: Write | undefined
-  latest?: Write | undefined
-  failed?: Write | undefined
+  source?: Cited | undefined
+  latest?: Cited | undefined
+  failed?: Cited | undefined
   /** The last write of a read's value to another key, if no operation had written that value to this key. */
-  elsewhere?: (Write & { key: unknown }) | undefined
+  elsewhere?: (Cited & { key: unknown }) | undefined
   order?: "time" | "found" | undefined
+  /** The reads of `Writers`, each of which ended before the next one and the misfit began. */
+  seen?: ReadonlyArray<Cited>
 }
 
-type Write = { f: string; value: unknown; entry: number; isAcknowledged: boolean; node?: string }
+/** An operation of the proof, with the index of its last entry in the history. */
+type Cited = { f: string; value: unknown; entry: number; isAcknowledged: boolean; node?: string }
 
-const bare = (write: Write) => operation({ ...write, isRefused: false }).replace(/^a /, "")
+const bare = (write: Cited) => operation({ ...write, isRefused: false }).replace(/^a /, "")
 
-const written = ({ f, value }: Write) => canonical(f === "cas" ? (value as ReadonlyArray<unknown>)[1] : value)
+const written = ({ f, value }: Cited) => canonical(f === "cas" ? (value as ReadonlyArray<unknown>)[1] : value)
 
 /** The sentences that say where the value came from, and what replaced it. Each begins with a full stop. */
-const writes = ({ elsewhere, failed, latest, order, source }: Misfit, { at }: Citations): string => {
-  const named = (write: Write) =>
+const writes = ({ elsewhere, failed, latest, order, seen, source }: Misfit, { at }: Citations): string => {
+  const named = (write: Cited) =>
     `a ${bare(write)}${write.node === undefined ? "" : ` at ${write.node}`}${at(write.entry)}`
   const reason = () =>
     order === "time" ? "it ended before that one began" : `it found ${canonical(Object(source!.value)[0])}`
@@ -50,6 +53,7 @@ const writes = ({ elsewhere, failed, latest, order, source }: Misfit, { at }: Ci
         `${elsewhere.isAcknowledged ? "got" : "may have got"} that value from ${named(elsewhere)}`,
     latest && `The last acknowledged write${source ? " of another value" : ""} is ${named(latest)}`,
     order && `The ${bare(source!)} must have come before the ${bare(latest!)}, because ${reason()}`,
+    seen && `Before the operation that fits nowhere, there was ${seen.map(named).join(", and then ")}`,
     failed &&
       `The ${named(failed).replace(/^a /, "")} is recorded as failed, so it must never take effect. ` +
         "If it only timed out, it has to be recorded as :info"

@@ -9,11 +9,13 @@ type RegisterOperation = ObjectOperation<Input, Output> & { readonly call: Call 
  * - `latest`: the last acknowledged write of another value. A write that ended before the misfit began is preferred.
  * - `order`: why `source` must have come before `latest`, if that is simple. It either ended before `latest` began, or
  *   is a cas that found a value which cannot have been written after `latest`.
+ * - `seen`: the reads that show when a write had taken effect, if its acknowledgement came too late for that or never.
  */
 export interface Writers<Operation> {
   readonly source: Operation | undefined
   readonly latest: Operation | undefined
   readonly order: "time" | "found" | undefined
+  readonly seen: ReadonlyArray<Operation>
 }
 
 export const of = <Operation extends RegisterOperation>(
@@ -33,7 +35,32 @@ export const of = <Operation extends RegisterOperation>(
   const others = acknowledged.filter((each) => !isSource(each))
   const latest =
     others.findLast((each) => endOf(each) < misfit.began) ?? others.findLast((each) => endOf(each) < endOf(misfit))
-  return { source, latest, order: source?.ended && latest && orderOf(source, latest, writes) }
+  const order = source?.ended && latest && orderOf(source, latest, writes)
+  const isProved = order !== undefined && endOf(latest!) < misfit.began
+  return { source, latest, order, seen: isProved ? [] : decidingReads(misfit, operations, source) }
+}
+
+/**
+ * The reads among two operations: the last one that shows another value before the misfit, and the last one before it
+ * that shows the misfit's value. The second is needed only if `source` had not been acknowledged by then.
+ */
+const decidingReads = <Operation extends RegisterOperation>(
+  misfit: Operation,
+  operations: ReadonlyArray<Operation>,
+  source: Operation | undefined
+): ReadonlyArray<Operation> => {
+  const found = foundBy(misfit)
+  const before = ({ began }: Operation): ReadonlyArray<Operation> =>
+    operations.filter((each) => endOf(each) < began && each.ended!.output !== "refused")
+  const other = before(misfit).findLast((each) => (writtenBy(each) ?? foundBy(each)) !== found)
+  if (other === undefined || (source !== undefined && endOf(other) < source.began)) {
+    return []
+  }
+  const isSourceOpen = source !== undefined && endOf(source) > other.began
+  const own = isSourceOpen ? before(other).findLast((each) => foundBy(each) === found) : undefined
+  return [own !== undefined && endOf(own) > source!.began ? own : undefined, other].filter(
+    (each): each is Operation => each?.input.f === "read"
+  )
 }
 
 const orderOf = (source: RegisterOperation, latest: RegisterOperation, writes: ReadonlyArray<RegisterOperation>) => {
