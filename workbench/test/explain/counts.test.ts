@@ -46,6 +46,23 @@ it("the open requests of a silent node include those that it passed over before 
   assert.containSubset(cause, { kind: "silent-node", open: 3, src: "c2" })
 })
 
+it.each([
+  { isAnswered: false, first: { open: 2, src: "c3" } },
+  { isAnswered: true, first: { open: 3, src: "n1" } }
+])("a peer's message with an id is an open request only if its type gets replies: $isAnswered", (each) => {
+  const { ask, call, explain, send } = script("g-counter")
+  if (each.isAnswered) {
+    ask("n0", "n1", { type: "notice" }, { type: "notice_ok" })
+  }
+  const late = call(0, { type: "read" }, null, { value: 0 }, null, { type: "info" })
+  send("n1", "n0", { type: "notice", msg_id: 99 })
+  send("c3", "n0", { type: "read", msg_id: 1 })
+  send("c4", "n0", { type: "read", msg_id: 1 })
+  const last = call(1, { type: "read" }, null, { value: 0 }, null, { type: "info" })
+  const { cause } = explain({ kind: "never-succeeded", f: "read", count: 2 }, [late, last])
+  assert.containSubset(cause, { kind: "silent-node", ...each.first })
+})
+
 it("the change of a long object shows only the fields that differ", () => {
   const before = { incarnation: 51668582419889, version: 1767225600010, total: 0 }
   assert.strictEqual(changeOf("seq-kv", "n0", before, { ...before, total: 4 }).text, "n0: {total: 0 → 4}")
