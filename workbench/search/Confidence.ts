@@ -8,6 +8,10 @@ const risk = 0.01
 export const afterSuccess = (runs: number): string =>
   `With 99 % confidence, any remaining bug shows in less than ${percent(1 - risk ** (1 / runs), Math.ceil)} of runs.`
 
+/** The conclusion from runs that are all valid or unknown, with at least one unknown run. */
+export const afterUnknown =
+  "Runs with an unknown verdict neither show a bug nor rule one out, so these seeds give no bound."
+
 /** How to confirm a fix after `failed` of `runs` runs failed. `again` is the command that repeats a failed seed. */
 export const afterFailures = (failed: number, runs: number, again: string): string =>
   [

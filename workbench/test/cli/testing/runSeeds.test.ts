@@ -25,6 +25,13 @@ const finding = Effect.fnUntraced(function* (plan: TestPlan, anomalies: Array<st
   return { ...report, valid: false, results, anomalies: anomalies.map(evidence), warnings: warnings.map(evidence) }
 })
 
+/** The report of a real run, as if the checker had not come to a verdict. */
+const undecided = (plan: TestPlan) =>
+  Effect.map(finding(plan, ["undecided"], []), (report) => ({
+    ...report,
+    results: { ...report.results, validity: "unknown" as const }
+  }))
+
 const crash = (plan: TestPlan) => {
   const run = { challenge: "1", workload: "echo", strategy: null, seed: seedOf(plan) } as const
   return Effect.fail(new RunFailed({ ...run, node: "n0", problem: "exited with code 1", log: [] }))
@@ -42,6 +49,29 @@ layer(NodeServices.layer, { excludeTestServices: true })("the summary of many se
       assert.include(stdout, "The worst kind of failure is nonlinearizable, in 2 of 5 runs.")
       assert.match(stdout, /^After a fix, first repeat the failed seed: .* --seed 3$/m)
       assert.include(stdout, "the bug shows in at least 3.2 % of runs")
+    })
+  )
+
+  it.effect("speaks of no bug and gives no bound if the runs are only valid or unknown", () =>
+    Effect.gen(function* () {
+      const { code, stdout } = yield* withOutcomes(3, (plan) =>
+        seedOf(plan) === 2
+          ? Effect.map(Effect.orDie(execute(plan)), (record) => reportOf(plan, record))
+          : undecided(plan)
+      )
+      assert.strictEqual(code, 1)
+      assert.include(stdout, "in all: 1 of 3 valid, 0 not valid, 2 unknown")
+      assert.include(stdout, "Runs with an unknown verdict neither show a bug nor rule one out")
+      assert.notMatch(stdout, /the bug|confidence|After a fix/)
+    })
+  )
+
+  it.effect("takes its seed from a run that is not valid, and not from an unknown run", () =>
+    Effect.gen(function* () {
+      const { stdout } = yield* withOutcomes(3, (plan) =>
+        seedOf(plan) === 3 ? finding(plan, [], ["unanswered-final-read"]) : undecided(plan)
+      )
+      assert.match(stdout, /^After a fix, first repeat the failed seed: .* --seed 3$/m)
     })
   )
 
