@@ -76,6 +76,7 @@ export interface Sweep extends Pick<Tally, "runs" | "valid" | "unknown" | "unjud
   readonly began: number
   /** The challenge, or the workload if it was run without a challenge. */
   readonly challenge: string
+  /** The strategy, or the path of the program that was tested. */
   readonly strategy: string
   /** The faults that were injected. */
   readonly faults: ReadonlyArray<string>

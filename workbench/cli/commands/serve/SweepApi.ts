@@ -3,7 +3,6 @@ import { Array, Cache, Duration, Effect, Exit, Option } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import { faultNames } from "../../../pages/data/ReportPage.ts"
 import type { Sweep, SweepDetails } from "../../../pages/data/ServerApi.ts"
-import { strategyOf } from "../../../plan/TestPlan.ts"
 import * as SeedSet from "../../../plan/SeedSet.ts"
 import * as SweepRecord from "../../../stored-runs/SweepRecord.ts"
 import * as Tally from "../../../search/Tally.ts"
@@ -48,7 +47,7 @@ const summaryOf = (path: string, { began, plan, seeds, shown, tally }: SweepReco
     path,
     began,
     challenge: challenge ?? workload,
-    strategy: strategyOf(nodes) ?? "",
+    strategy: "bin" in nodes ? nodes.bin : nodes.strategy,
     faults: faultNames(options),
     seeds: SeedSet.size([seeds]),
     ...counts,

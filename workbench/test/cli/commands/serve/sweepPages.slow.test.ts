@@ -5,6 +5,7 @@ import { browserPath, open } from "../../../support/pages/Browser.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import * as Process from "../../../support/cli/Process.ts"
+import { programNamed } from "../../../support/nodes/programs.ts"
 
 const act = <A>(action: () => Promise<A>) => Effect.promise(action)
 
@@ -38,6 +39,35 @@ describe.skipIf(browserPath === undefined)("the pages of sweeps", () => {
       const report = page.frameLocator("iframe").locator(".proof .lead").first()
       assert.include(yield* act(() => report.innerText()), "was acknowledged, but the last read does not contain it")
       assert.deepStrictEqual(complaints, [])
+    }).pipe(Effect.scoped, Effect.provide(Layer.merge(Bundle.layer, NodeServices.layer)))
+  )
+
+  it.live("name a sweep of a program after that program", () =>
+    Effect.gen(function* () {
+      const store = yield* temporaryDirectory
+      const program = ["--bin", programNamed("waits-before-counting"), "--simulated"]
+      yield* Process.run([
+        "sweep",
+        "2",
+        ...program,
+        "--rate",
+        "5",
+        "--time-limit",
+        "1",
+        "--seeds",
+        "1..2",
+        "--out",
+        store
+      ])
+      const server = yield* Process.start(["serve", store, "--port", "0"])
+      const [url = ""] = (yield* server.line).split(" ")
+
+      const { page } = yield* open(url, url)
+      yield* act(() => page.getByRole("link", { name: "Sweeps" }).click())
+      const link = page.locator('.findings a[href^="/sweep?"]')
+      assert.match(yield* act(() => link.innerText()), /waits-before-counting\.mjs$/)
+      yield* act(() => link.click())
+      yield* act(() => page.getByRole("heading", { name: /^2 .*waits-before-counting\.mjs$/ }).waitFor())
     }).pipe(Effect.scoped, Effect.provide(Layer.merge(Bundle.layer, NodeServices.layer)))
   )
 })
