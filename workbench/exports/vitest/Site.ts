@@ -35,9 +35,12 @@ export const placeOf = (site: Site | undefined): string | undefined =>
 export const anyPlaceOf = (site: Site | undefined): string | undefined => placesOf(site)[0]
 
 const placesOf = (site: Site | undefined): ReadonlyArray<string> =>
-  [...(site?.stack ?? "").split(/\brunLoop \(/, 1)[0]!.matchAll(/^ +at (?:.*? \()?(?:file:\/\/)?(.*:\d+):\d+\)?$/gm)]
+  [...(site?.stack ?? "").split(/\brunLoop \(/, 1)[0]!.matchAll(frame)]
     .map(([, place]) => place!)
     .filter((place) => !/^(node|null|undefined):|workbench\W(world|run|exports)/.test(place))
+
+/** A frame is `at name (place)` or `at place`. A folder may have parentheses too, so only the end tells them apart. */
+const frame = /^ +at (?:.*? \((?=.*\)$))?(?:file:\/\/)?(.*:\d+):\d+\)?$/gm
 
 /** The distinct places of the user's program in these sites. */
 export const distinct = (sites: ReadonlyArray<Site | undefined>): ReadonlyArray<string> => [
