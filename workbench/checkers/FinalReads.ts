@@ -13,6 +13,7 @@ import {
 import { callsWhere } from "./callsWhere.ts"
 import { errorText } from "./Composite.ts"
 import { abridge } from "../data/DisplayText.ts"
+import { isTimedOutAt } from "./Silences.ts"
 import type { Anomaly } from "./Verdict.ts"
 
 /** Whether an entry completes a final read successfully. */
@@ -41,9 +42,8 @@ export const unansweredFinalReads = (history: History, options: ClientBinding): 
     })
 }
 
-/** The error of an operation, unless its client only gave up waiting for `node`. Counters record errors as strings. */
+/** The error of an operation, unless its client only gave up waiting for `node`. */
 const answeredError = (completion: ClientOperation, node: string): string | undefined => {
-  const [{ error, f }, text] = [completion, errorText(completion)]
-  const isSilence = text === "net-timeout" || text.startsWith(`timeout: no reply to ${f} from ${node} `)
-  return Array.isArray(error) || (Predicate.isString(error) && !isSilence) ? abridge(text, 200) : undefined
+  const hasError = Array.isArray(completion.error) || Predicate.isString(completion.error)
+  return hasError && !isTimedOutAt(node, completion) ? abridge(errorText(completion), 200) : undefined
 }

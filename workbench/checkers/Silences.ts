@@ -1,8 +1,16 @@
 /** Finds kinds of requests that a node never answered again, from some time to the end of a test. */
 import { maxOf } from "../data/Extremes.ts"
 import { isStandstill, periods as faultsOf } from "../record/FaultsInForce.ts"
-import { type Call, calls, type ClientBinding, entries, type History, nodeName } from "../record/History.ts"
-import { excuses, meets } from "./Composite.ts"
+import {
+  type Call,
+  calls,
+  type ClientBinding,
+  type ClientOperation,
+  entries,
+  type History,
+  nodeName
+} from "../record/History.ts"
+import { errorText, excuses, meets } from "./Composite.ts"
 import { found } from "./findings/Finding.ts"
 import type { Anomaly } from "./Verdict.ts"
 
@@ -34,7 +42,15 @@ export const warnings = (history: History, binding: ClientBinding, needsLeader =
 
 /** Whether the client gave up without having received anything, not even an error or a malformed reply. */
 export const isTimedOut = ({ error }: { readonly error?: unknown }): boolean =>
-  error === "net-timeout" || (typeof error === "string" && error.startsWith("indeterminate: timeout: no reply to "))
+  error === "net-timeout" || (typeof error === "string" && error.startsWith(noReplyTo))
+
+/** Whether the client gave up waiting for `node`, and did not get that node's own timeout of a call as an answer. */
+export const isTimedOutAt = (node: string, completion: ClientOperation): boolean =>
+  errorText(completion) === "net-timeout" ||
+  String(completion.error).startsWith(`${noReplyTo}${completion.f} from ${node} `)
+
+/** The client of a counter records every error as a text, as in Maelstrom. So only this text marks its timeouts. */
+const noReplyTo = "indeterminate: timeout: no reply to "
 
 /**
  * The silences of each kind. The last request of a single node may just have been lost, so it is no silence. Neither

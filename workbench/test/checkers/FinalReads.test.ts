@@ -1,6 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
 import { unansweredFinalReads } from "../../checkers/FinalReads.ts"
 import type { History } from "../../record/History.ts"
+import { explain } from "../support/explain/mistakes.ts"
 
 const messageFor = (error: unknown): string => {
   const read = { process: 0, f: "read", value: null, final: true }
@@ -34,5 +36,14 @@ describe("the warning about a final read", () => {
     null
   ])("quotes nothing if the node sent no answer: %s", (error) =>
     assert.strictEqual(messageFor(error), "The final read of n0 did not succeed.")
+  )
+
+  it.effect("quotes nothing after a real timeout of a client that records its errors as texts", () =>
+    Effect.gen(function* () {
+      const { all } = yield* explain("never-reads", "g-set", { rate: 2 })
+      const { finding, operations } = all.find(({ name }) => name === "unanswered-final-read")!
+      assert.isTrue(operations.at(-1)!.exception)
+      assert.notProperty(finding, "error")
+    })
   )
 })
