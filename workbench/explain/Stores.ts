@@ -14,7 +14,7 @@ import { endOf, type Reason, type Run } from "./IndexedRun.ts"
 import * as LostCommit from "./LostCommit.ts"
 import { isWrite, type Proof } from "./Proof.ts"
 import * as Relevance from "./Relevance.ts"
-import { restoreAccesses } from "./restoreAccesses.ts"
+import { confirmsWrite, restoreAccesses, writtenValue } from "./restoreAccesses.ts"
 import { changeOf, entryOf, shortText } from "./Values.ts"
 
 /**
@@ -239,12 +239,10 @@ const staleConfirmations = Function.memoize((run: Run): ReadonlyMap<Traced, Acce
     if (access?.isRead === false) {
       latest.set(access.place.key, access)
     }
-    const isMissing = access === undefined && ["cas_ok", "write_ok"].includes(bodyOf(reply).type)
-    const request = isMissing ? run.trace.requestOf(reply) : undefined
+    const request = access === undefined && confirmsWrite(reply) ? run.trace.requestOf(reply) : undefined
     if (request !== undefined) {
-      const body = bodyOf(request)
-      const last = latest.get(canonical(body.at("key")))
-      if (last !== undefined && !same(last.value, body.at(body.type === "cas" ? "to" : "value"))) {
+      const last = latest.get(canonical(bodyOf(request).at("key")))
+      if (last !== undefined && !same(last.value, writtenValue(request))) {
         stale.set(reply, last)
       }
     }
@@ -299,7 +297,7 @@ export const accessesOf = Function.memoize((run: Run): ReadonlyArray<Access> => 
       last: all[last],
       // A value may be a whole database, so it is parsed only on demand.
       get value() {
-        return type === "read" ? bodyOf(answer).at("value") : bodyOf(asked).at(type === "cas" ? "to" : "value")
+        return type === "read" ? bodyOf(answer).at("value") : writtenValue(asked)
       }
     }
     const previous = latest.get(userOf(access))

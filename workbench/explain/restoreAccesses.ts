@@ -16,10 +16,10 @@ export const restoreAccesses = ({ messages, requestOf }: Trace): ReadonlyArray<A
     if (request === undefined) {
       continue
     }
-    if (reply.message.src === "seq-kv" && ["cas_ok", "write_ok"].includes(bodyOf(reply).type)) {
+    if (reply.message.src === "seq-kv" && confirmsWrite(reply)) {
       const key = canonical(bodyOf(request).at("key") ?? null)
       const last = latest.get(key)
-      if (last !== undefined && isConfirmation(request) && !same(valueOf(request), valueOf(last))) {
+      if (last !== undefined && isConfirmation(request) && !same(writtenValue(request), writtenValue(last))) {
         continue
       }
       latest.set(key, request)
@@ -29,8 +29,12 @@ export const restoreAccesses = ({ messages, requestOf }: Trace): ReadonlyArray<A
   return accesses
 }
 
+/** Whether a store's reply says that a write or a cas succeeded. */
+export const confirmsWrite = (reply: Traced): boolean => ["cas_ok", "write_ok"].includes(bodyOf(reply).type)
+
+/** The value that a write or a cas asks a store to set. */
+export const writtenValue = (write: Traced): unknown => bodyOf(write).at(bodyOf(write).type === "cas" ? "to" : "value")
+
 /** Whether a write is a cas from a value to the same value. */
 const isConfirmation = (write: Traced): boolean =>
-  bodyOf(write).type === "cas" && same(bodyOf(write).at("from"), valueOf(write))
-
-const valueOf = (write: Traced): unknown => bodyOf(write).at(bodyOf(write).type === "cas" ? "to" : "value")
+  bodyOf(write).type === "cas" && same(bodyOf(write).at("from"), writtenValue(write))
