@@ -3,13 +3,14 @@
  * comparing words as in `Relevance` is not enough. A number counts only if it is stored under the name of the log, and
  * a client has committed it for that log.
  */
-import { Option, Predicate, Schema } from "effect"
+import { Predicate } from "effect"
 import * as Finding from "../checkers/findings/Finding.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { isClient } from "../record/isClient.ts"
 import { bodyOf, type Traced } from "../record/Trace.ts"
 import type { Run } from "./IndexedRun.ts"
 import { numbersIn } from "./Relevance.ts"
+import { fromJsonText, isPair, wordsOf } from "./StoredValues.ts"
 
 /** A commit of a log that a node did not list later. */
 export interface LostCommit {
@@ -73,10 +74,6 @@ const ownerOf = (log: string, name: string): "the log" | "another log" | "a shar
 /** A name like `commits_3`, and a name whose only number follows `shard` or `node`. A key's name has quotes. */
 const namesOfShards: ReadonlyArray<RegExp> = [/^"?commits[^\da-z]?\d+"?$/i, /^\D*(shard|node)[^\da-z]?\d+\D*$/i]
 
-/** Splits a name into words and numbers. Prefixes such as `n1`, `shard0`, `v2` and `5b` are words. */
-const wordsOf = (name: string): ReadonlyArray<string> =>
-  name.match(/(?:group|node|shard|n|v)\d+|5[abc](?![a-z\d])|\d+|\p{L}+/gu) ?? []
-
 /** The parts of a value that may hold a commit, with their names. A long list of scalars holds records. */
 const partsOf = (value: object): ReadonlyArray<readonly [name: string, part: unknown]> => {
   if (!Array.isArray(value)) {
@@ -90,12 +87,3 @@ const partsOf = (value: object): ReadonlyArray<readonly [name: string, part: unk
 }
 
 const tupleFields: ReadonlyArray<string> = ["first", "second", "third"]
-
-const isPair = (value: unknown): value is readonly [unknown, unknown] =>
-  Array.isArray(value) && value.length === 2 && !Predicate.isObjectOrArray(value[0])
-
-/** The object or list that a text holds as JSON. Any other value stays as it is. */
-const fromJsonText = (value: unknown): unknown =>
-  Predicate.isString(value) && /^\s*[[{]/.test(value) ? Option.getOrElse(parseJson(value), () => value) : value
-
-const parseJson: (text: string) => Option.Option<unknown> = Schema.decodeOption(Schema.fromJsonString(Schema.Unknown))

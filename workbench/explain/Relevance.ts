@@ -2,11 +2,14 @@
  * Decides whether an anomaly is about the values that a node missed in a store. Nodes also keep locks, clocks and
  * statistics there, and missing one of those explains nothing. The format of values is unknown, so words are compared.
  */
+import { Predicate } from "effect"
 import type { Anomaly } from "../checkers/Verdict.ts"
-import { toNumber } from "../data/JsonValue.ts"
+import { same, toNumber } from "../data/JsonValue.ts"
 import { entries } from "../record/History.ts"
+import type { Written } from "../workloads/Workload.ts"
 import type { Run } from "./IndexedRun.ts"
-import type { Proof } from "./Proof.ts"
+import { isNamed, type Proof } from "./Proof.ts"
+import { partsUnder } from "./StoredValues.ts"
 
 /** A node `had` one value, while the store held the value that it `missed`. */
 interface Miss {
@@ -33,43 +36,103 @@ export const staleRead = ({ finding }: Anomaly, proof: Proof, misses: ReadonlyAr
   )
 }
 
+/** A write `replaced` the value of the store's key `name`, which the write's node had last seen as `basis`. */
+interface Overwrite {
+  readonly name: string
+  readonly basis: unknown
+  readonly replaced: unknown
+  readonly written: unknown
+  /** The values that the key got after this write, and before the wrong answer. */
+  readonly later: () => ReadonlyArray<unknown>
+}
+
+/** Returns a check that an overwrite lost the value, the offset, the id or the addition that an anomaly is about. */
+export const overwrite = (run: Run, anomaly: Anomaly, proof: Proof): ((overwrite: Overwrite) => boolean) => {
+  const { added, rewritten, written } = run.workload
+  const isMentioned = mentionsOf(proof)
+  if (added !== undefined) {
+    return losesAddition(run, anomaly)
+  }
+  if ((written ?? rewritten) === undefined) {
+    return (each) => changedWords(each).some(isMentioned)
+  }
+  const writes = writesInQuestion(run, anomaly, proof)
+  return (each) =>
+    writes.some(
+      (write) => removes(each, write) || (write.hasOffset === true && changedOffsets(each, write.key).some(isMentioned))
+    )
+}
+
+/** The writes of a proof to the anomaly's key. The proof of a lost write also has the older write that took its place. */
+const writesInQuestion = ({ workload }: Run, { name }: Anomaly, { changing, named }: Proof): ReadonlyArray<Written> =>
+  changing
+    .flatMap(({ invocation }) => (workload.written ?? workload.rewritten)!(invocation))
+    .filter((write) => named.key === undefined || same(write.key, named.key))
+    .filter((write) => name !== "lost-write" || isNamed(named, write))
+
+/** Whether an overwrite removed a client's value that its node had not seen, and no later write brought it back. */
+const removes = ({ basis, later, name, replaced, written }: Overwrite, { key, value }: Written): boolean => {
+  const words = wordsIn(value)
+  // A version or an offset may equal the value, so the occurrences are counted.
+  const countIn = (stored: unknown): number =>
+    wordsIn(partsUnder(key, name, stored)).filter((word) => words.includes(word)).length
+  const count = countIn(replaced)
+  const lacksValue = (stored: unknown): boolean => countIn(stored) < count
+  return lacksValue(basis) && lacksValue(written) && later().every(lacksValue)
+}
+
+/** The changed words of a log's counter of offsets: a single number under the log's name, or under a name for all logs. */
+const changedOffsets = (overwrite: Overwrite, log: unknown): ReadonlyArray<string> => {
+  const { name } = overwrite
+  const counterIn = (stored: unknown): unknown =>
+    /\d/.test(name) || Predicate.isObjectOrArray(stored) ? partsUnder(log, name, stored) : stored
+  const [basis, replaced, written] = [overwrite.basis, overwrite.replaced, overwrite.written].map(counterIn)
+  return numbersIn(replaced).length === 1 ? changedWords({ basis, replaced, written }) : []
+}
+
 /**
- * Returns a check that the anomaly is about a `replaced` value, which its overwriter had last seen as `basis`. The
- * proof of a counter mentions no addition. There the total must not be too high, and the value must be a possible sum.
- * A total that went back needs a write that lowered the value.
+ * The proof of a counter mentions no addition. So the total must not be too high, and a changed number must be a
+ * possible sum. A total that went back needs a write that lowered the value.
  */
-export const overwrite = ({ calls, workload: { added } }: Run, { finding }: Anomaly, proof: Proof) => {
-  const amounts = calls.map(({ invocation }) => Number(added?.(invocation) ?? 0))
+const losesAddition = ({ calls, workload }: Run, { finding }: Anomaly): ((overwrite: Overwrite) => boolean) => {
+  const amounts = calls.map(({ invocation }) => Number(workload.added?.(invocation) ?? 0))
   const isTooHigh =
     finding?.kind === "final-read-unacceptable" &&
     amounts.every((amount) => amount >= 0) &&
     finding.expected.length > 0 &&
     finding.expected.every(([, high]) => toNumber(finding.returned) > Number(high))
-  const [isMentioned, most] = [mentionsOf(proof), sum(amounts.map(Math.abs))]
-  const counts = (word: string) => (added === undefined ? isMentioned(word) : !isTooHigh && Number(word) <= most)
-  return (basis: unknown, replaced: unknown, written: unknown): boolean =>
-    (finding?.kind !== "went-back" || sum(numbersIn(written)) < sum(numbersIn(replaced))) &&
-    (differences(replaced, written).some(counts) || differences(basis, replaced).some(counts))
+  const most = sum(amounts.map(Math.abs))
+  return (each) =>
+    !isTooHigh &&
+    (finding?.kind !== "went-back" || sum(numbersIn(each.written)) < sum(numbersIn(each.replaced))) &&
+    changedWords(each).some((word) => Number(word) <= most)
 }
+
+/** The words that an overwrite changed or had not seen. Two updates of a counter may both write the same number. */
+const changedWords = ({ basis, replaced, written }: Omit<Overwrite, "name" | "later">): ReadonlyArray<string> => [
+  ...differences(replaced, written),
+  ...differences(basis, replaced)
+]
 
 const mentionsOf = ({ calls }: Proof): ((word: string) => boolean) => {
   const words = new Set(calls.flatMap(entries).flatMap(({ value }) => JSON.stringify(value)?.match(/\w+/g) ?? []))
   return (word) => words.has(word)
 }
 
-/** The words that occur more often in one value than in the other. A name such as `n1-12` is one word. */
+/** The words that occur more often in one value than in the other. */
 const differences = (one: unknown, other: unknown): ReadonlyArray<string> => {
   const counts = new Map<string, number>()
   for (const [value, step] of [
     [one, 1],
     [other, -1]
   ] as const) {
-    JSON.stringify(value)
-      ?.match(/\w[\w-]*/g)
-      ?.forEach((word) => counts.set(word, (counts.get(word) ?? 0) + step))
+    wordsIn(value).forEach((word) => counts.set(word, (counts.get(word) ?? 0) + step))
   }
   return [...counts].flatMap(([word, count]) => (count === 0 ? [] : word))
 }
+
+/** The words in the JSON of a value. A name such as `n1-12` is one word. */
+const wordsIn = (value: unknown): ReadonlyArray<string> => JSON.stringify(value)?.match(/\w[\w-]*/g) ?? []
 
 /** The integers in the JSON of a value, including those in its strings. */
 export const numbersIn = (value: unknown): ReadonlyArray<number> =>

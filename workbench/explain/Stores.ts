@@ -34,7 +34,8 @@ export const findStaleRead = (run: Run, anomaly: Anomaly, proof: Proof): Reason 
 
 /**
  * Finds a write that overwrote a write of the proof without having read it. The proof of a counter names no write, so
- * there any overwrite is considered, preferably of a client's write. Like a stale read, it may only be observed.
+ * there any overwrite is considered, preferably of a client's write. It is only observed unless it lost the
+ * value in question, see `Relevance` and `LostCommit`.
  */
 export const findOverwrite = (run: Run, anomaly: Anomaly, proof: Proof): Reason | undefined => {
   const { calls, changing, isInTime } = proof
@@ -47,7 +48,15 @@ export const findOverwrite = (run: Run, anomaly: Anomaly, proof: Proof): Reason 
     .filter(({ newer, reason }) => reason.cause.kind !== "blind-write" || !isRequested(run, newer))
   const [commit, isRelevant] = [LostCommit.of(run, anomaly), Relevance.overwrite(run, anomaly, proof)]
   const all = related.filter(({ basis, newer }) =>
-    commit ? losesCommit(run, proof, commit, newer) : isRelevant(basis?.value, newer.last!.value, newer.value)
+    commit
+      ? losesCommit(run, proof, commit, newer)
+      : isRelevant({
+          name: newer.place.key,
+          basis: basis?.value,
+          replaced: newer.last!.value,
+          written: newer.value,
+          later: () => writesAfter(run, newer).flatMap((write) => (isInTime(write.answer) ? [write.value] : []))
+        })
   )
   // A node that has lost a race for one key may go on to write an unread key, whose name it has derived from the first.
   const races = all.filter(({ basis, newer }) => isUpdate(newer, basis)).map(({ newer }) => newer.asked)
@@ -183,6 +192,10 @@ export const writesBefore = ({ last }: Access, since: number): ReadonlyArray<Acc
   }
   return writes
 }
+
+/** The later writes to the key of an access. */
+const writesAfter = (run: Run, { answer, place }: Access): ReadonlyArray<Access> =>
+  accessesOf(run).filter((each) => !each.isRead && each.answer.position > answer.position && same(each.place, place))
 
 /** The stale values that a node read during a wrong operation, and did not ask for again before it answered. */
 export const staleReadsIn = (run: Run, { blamed }: Proof): ReadonlyArray<Access> => {
@@ -362,17 +375,22 @@ const answeredAt = ({ answer }: Access) => answer.receivedAt ?? Infinity
 const isUpdate = (write: Access, basis: Access | undefined): boolean =>
   basis?.isRead === true && write.asked.sent - arrival(basis.answer) < reaction
 
-/** Why a write undid the previous write, if it did: it arrived late, or its sender had not read the replaced value. */
+/**
+ * Why a write undid the previous write, if it did: it arrived late, or its sender had not read the replaced value. An
+ * update that replaces the very value that it has read undoes nothing, however late it arrives.
+ */
 const undo = (last: Access, write: Access, basisOf: (write: Access) => Access | undefined): Reason | undefined => {
   const [first, second, basis] = [writeOf(last), writeOf(write), basisOf(write)]
   const messages = [last.asked, write.asked]
-  if (first.node === second.node && write.asked.position < last.asked.position) {
+  const wasSeen = same(basis?.value, last.value)
+  const isLate = first.node === second.node && write.asked.position < last.asked.position
+  if (isLate && !(wasSeen && basis?.isRead === true)) {
     return { cause: { kind: "overtaken-write", ...write.place, older: second, newer: first }, messages }
   }
   // A node knows its own writes, unless two of its handlers each read the key and then wrote it.
   const isKnown = first.node === second.node && !(isUpdate(last, basisOf(last)) && isUpdate(write, basis))
   const read = basis?.isRead === true ? { read: textOf(basis.value) } : {}
-  return isKnown || same(basis?.value, last.value)
+  return isKnown || wasSeen
     ? undefined
     : {
         cause: { kind: "blind-write", ...write.place, older: first, newer: second, ...read },

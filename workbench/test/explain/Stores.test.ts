@@ -58,3 +58,93 @@ describe("a store", () => {
     assert.strictEqual(explain({ kind: "went-back", ...facts }, [first, second]).cause?.kind, cause)
   })
 })
+
+/** n0 acknowledges key 6 = 16, which a final read lacks. Meanwhile, `during` accesses the store. */
+const lostWrite = (during) => {
+  const { call, explain, store } = script("txn-rw-register")
+  const txn = [
+    ["w", 6, 16],
+    ["w", 7, 13]
+  ]
+  const write = call(0, { type: "txn", txn }, txn, { txn }, txn, {}, () => during(store))
+  const result = [["r", 6, 13]]
+  const read = call(1, { type: "txn" }, [["r", 6, null]], { txn: result }, result, { final: true })
+  return explain({ kind: "undone-write", over: "registers", key: 6, value: 16, read: 13 }, [write, read])
+}
+
+/** n1 reads `basis`, n0 writes `replaced`, and then n1 writes `written`. */
+const race = ({ read, write }, key, [basis, replaced, written]) => {
+  read("n1", key, basis)
+  write("n0", key, replaced)
+  write("n1", key, written)
+}
+
+/** The ways in which a node may store the values of the keys 6 and 7 in one key. */
+const formats = Object.entries({
+  fields: (six, seven) => ({ 6: six, 7: seven }),
+  "nested fields": (six, seven) => ({ data: { k6: { value: six }, k7: { value: seven } } }),
+  pairs: (six, seven) => [
+    [6, six],
+    [7, seven]
+  ],
+  records: (six, seven) => [
+    { key: 6, value: six },
+    { key: 7, value: seven }
+  ],
+  "JSON text": (six, seven) => JSON.stringify({ 6: six, 7: seven })
+})
+
+describe("an overwrite", () => {
+  it.each(formats)("is the cause if it removed the lost value from %s", (_name, db) => {
+    const { cause } = lostWrite((store) => race(store, "db", [db(13, 1), db(16, 13), db(13, 16)]))
+    assert.strictEqual(cause?.kind, "blind-write")
+  })
+
+  it.each(formats)("is only observed if it removed the same number from another key of %s", (_name, db) => {
+    const { cause, explanation } = lostWrite((store) => race(store, "db", [db(13, 1), db(13, 16), db(13, 2)]))
+    assert.isUndefined(cause)
+    assert.include(explanation.facts.join(), "does not show that the failure depends on this")
+  })
+
+  it.each([
+    { what: "stored the lost value", values: [{}, { 6: 13 }, { 6: 16 }] },
+    { what: "removed only another write of the same transaction", values: [{}, { 6: 16, 7: 13 }, { 6: 16 }] },
+    { what: "removed a list of another key that looks like a pair", values: [{}, { 7: [6, 16] }, { 7: [] }] },
+    { what: "replaced a value that its node had read", values: [{ 6: 16 }, { 6: 16, 7: 13 }, { 6: 17 }] }
+  ])("is not the cause if it $what", ({ values }) =>
+    assert.isUndefined(lostWrite((store) => race(store, "db", values)).cause)
+  )
+
+  it.each([
+    { key: "register-6", cause: "blind-write" },
+    { key: "register-7", cause: undefined }
+  ])("of the store's key $key gives the cause $cause for a lost write to key 6", ({ cause, key }) =>
+    assert.strictEqual(lostWrite((store) => race(store, key, [1, 16, 13])).cause?.kind, cause)
+  )
+
+  it("is not the cause if a later write brought the value back", () => {
+    const { cause } = lostWrite((store) => {
+      race(store, "db", [{}, { 6: 16 }, { 7: 1 }])
+      race(store, "db", [{ 7: 1 }, { 6: 16, 7: 2 }, { 7: 3 }])
+    })
+    assert.containSubset(cause, { kind: "blind-write", newer: { value: '{"7":3}' } })
+  })
+
+  it.each([
+    { overtaking: 4, cause: undefined },
+    { overtaking: 6, cause: "overtaken-write" }
+  ])("of a total from 4 to 5 gives the cause $cause if it arrives after $overtaking", ({ cause, overtaking }) => {
+    const { call, explain, send, store } = script("g-counter")
+    call(0, { type: "add", delta: 9 }, 9, {}, 9, {}, () => {
+      store.read("n0", "sum", 4)
+      const deliver = send("n0", "lin-kv", { type: "write", key: "sum", value: 5, msg_id: 99 }, false, 0)
+      store.read("n0", "sum", 4)
+      store.write("n0", "sum", overtaking)
+      deliver()
+      send("lin-kv", "n0", { type: "write_ok", in_reply_to: 99 })
+    })
+    const read = call(0, { type: "read" }, null, { value: 5 }, 5, { final: true })
+    const finding = { kind: "final-read-unacceptable", node: "n0", returned: 5, expected: [[9, 9]] }
+    assert.strictEqual(explain(finding, [read]).cause?.kind, cause)
+  })
+})
