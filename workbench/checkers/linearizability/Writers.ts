@@ -36,7 +36,8 @@ export const of = <Operation extends RegisterOperation>(
   const latest =
     others.findLast((each) => endOf(each) < misfit.began) ?? others.findLast((each) => endOf(each) < endOf(misfit))
   const order = source?.ended && latest && orderOf(source, latest, writes)
-  const isProved = order !== undefined && endOf(latest!) < misfit.began
+  const isReplaced = source === undefined ? found !== undefined : order !== undefined
+  const isProved = isReplaced && latest !== undefined && endOf(latest) < misfit.began
   return { source, latest, order, seen: isProved ? [] : decidingReads(misfit, operations, source) }
 }
 
