@@ -63,7 +63,7 @@ export const overwrite = (run: Run, anomaly: Anomaly, proof: Proof): ((overwrite
     )
 }
 
-/** The writes of a proof to the anomaly's key. The proof of a lost write also has the older write that took its place. */
+/** The writes of a proof to the anomaly's key. Of a lost write's proof, only the lost write counts. */
 const writesInQuestion = ({ workload }: Run, { name }: Anomaly, { changing, named }: Proof): ReadonlyArray<Written> =>
   changing
     .flatMap(({ invocation }) => (workload.written ?? workload.rewritten)!(invocation))
@@ -81,7 +81,7 @@ const removes = ({ basis, later, name, replaced, written }: Overwrite, { key, va
   return lacksValue(basis) && lacksValue(written) && later().every(lacksValue)
 }
 
-/** The changed words of a log's counter of offsets: a single number under the log's name, or under a name for all logs. */
+/** The changed words of a counter of offsets: a single number under the log's name, or under a name for all logs. */
 const changedOffsets = (overwrite: Overwrite, log: unknown): ReadonlyArray<string> => {
   const { name } = overwrite
   const counterIn = (stored: unknown): unknown =>
