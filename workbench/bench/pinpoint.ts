@@ -42,7 +42,7 @@ export const pinpoint = Command.make(
         verdict,
         `${((to - from) / 1e6).toFixed(1)} ms`,
         isHit ? "yes" : "no",
-        String(shares.reduce((sum, { of }) => sum + of, 0)),
+        String(shares.slice(0, -1).reduce((sum, { of }) => sum + of, 0)),
         (((yield* Clock.currentTimeMillis) - beganMillis) / 1000).toFixed(1)
       ]
       rows.push(row)

@@ -112,8 +112,8 @@ export const make = (
     name === "lost" ? "lost the same value" : `failed in the same way (${[name, ...about.slice(0, 1)].join(", ")})`
   const between = `between ${from < 0 ? "the setup" : seconds(from, Math.floor)} and ${seconds(to, Math.ceil)}`
   const replays =
-    `Replays that switched to other random numbers before this interval ${failed} ${low.fails} of ${low.of} times; ` +
-    `after it, ${high.fails} of ${high.of} times.`
+    `Replays that switched to other random numbers before this interval ${failed} ${low.fails} of ${low.of} times` +
+    (high.of === 0 ? "." : `; after it, ${high.fails} of ${high.of} times.`)
   const result = {
     stretch: `The run went wrong ${between}. ${replays}`,
     always: `${subjectOf(run)} ${low.fails === low.of ? "always" : "nearly always"} fails: of ${low.of} replays from the start, ${amount(low)} ${failed}.`,

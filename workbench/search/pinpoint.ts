@@ -21,7 +21,7 @@ export interface Found {
   readonly verdict: Rise
   readonly low: Share
   readonly high: Share
-  /** The share at each moment that was tried, in order. */
+  /** The share at each moment that was tried, in order. A last share of 1 in 1 stands for the run itself, at its end. */
   readonly shares: ReadonlyArray<Share>
   /** Whether more futures were needed when the search ended. */
   readonly isCutOff?: boolean
@@ -51,7 +51,7 @@ export const pinpoint = Effect.fn("pinpoint")(function* <E, R>(
   const last = moments.length - 1
   const since = moments.findLastIndex((time) => time <= sinceNanos)
   const earliest = Math.min(last, Math.max(0, since) + 1)
-  // After the last event nothing can change.
+  // After the last event nothing can change, so the search assumes a batch of failures there.
   const tried = new Map<number, Tried>([[last, { moment: last, fails: batch, of: batch }]])
   for (let moment = 0; ;) {
     const before = tried.get(moment) ?? { fails: 0, of: 0 }
@@ -61,7 +61,7 @@ export const pinpoint = Effect.fn("pinpoint")(function* <E, R>(
 
     const inOrder = [...tried.values()].toSorted((one, other) => one.moment - other.moment)
     const { next, ...found } = step(inOrder, moments, earliest)
-    const soFar: Found = next === undefined ? found : { ...found, isCutOff: true }
+    const soFar: Found = { ...withoutAssumed(found), ...(next !== undefined && { isCutOff: true }) }
     yield* onFound(soFar)
     if (next === undefined || isTimeUp?.() === true) {
       return soFar
@@ -69,6 +69,16 @@ export const pinpoint = Effect.fn("pinpoint")(function* <E, R>(
     moment = next
   }
 })
+
+/** Takes the assumed batch at the last moment out of the counts of a result. */
+const withoutAssumed = ({ high, low, shares, verdict }: Found): Found => {
+  const real = ({ atNanos, fails, of }: Share): Share => ({ atNanos, fails: fails - batch, of: of - batch })
+  const end = shares.at(-1)!
+  const futures = shares.with(-1, real(end)).filter(({ of }) => of > 0)
+  const itself = { atNanos: end.atNanos, fails: 1, of: 1 }
+  // In a run of a single instant, the start is the last moment too.
+  return { verdict, low: shares.length === 1 ? real(low) : low, high: real(high), shares: [...futures, itself] }
+}
 
 /** The times in order, with regular times between them, because a run may go wrong while no message is sent. */
 const momentsOf = (times: Iterable<number>): ReadonlyArray<number> => {

@@ -35,15 +35,13 @@ const writtenBy = ({ workload }: TestPlan, operation: Operation): ReadonlyArray<
 
 /** The last read that returned the value of an anomaly from the node that lacks it in the proof. */
 const lastRead = ({ options }: TestPlan, history: History, { about, operations }: Anomaly): Operation | undefined => {
-  const lacking = operations.findLast(isClientOperation)
+  const holds = ({ value }: Operation): boolean => Array.isArray(value) && value.includes(about)
+  // A proof lists its reads by time, so the last read may be that of another node, which holds the value.
+  const lacking = operations.filter(isClientOperation).findLast((each) => !holds(each))
   return (
     lacking &&
     completions(history).findLast(
-      (each) =>
-        each.index < lacking.index &&
-        nodeName(each, options) === nodeName(lacking, options) &&
-        Array.isArray(each.value) &&
-        each.value.includes(about)
+      (each) => each.index < lacking.index && nodeName(each, options) === nodeName(lacking, options) && holds(each)
     )
   )
 }
