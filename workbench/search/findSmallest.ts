@@ -9,11 +9,12 @@ import * as Intervention from "../world/faults/Intervention.ts"
 import { nodesOf, type TestOptions } from "../run/TestOptions.ts"
 import type { Progress, TestRecord } from "../run/TestProgram.ts"
 import { judge } from "../run/TestResult.ts"
+import * as KeptProblem from "./shrink/KeptProblem.ts"
 import * as Shrink from "./shrink/Shrink.ts"
 import { workloads } from "../workloads/Workloads.ts"
 import { execute, reportOf } from "../plan/execute.ts"
 import type { TestPlan } from "../plan/TestPlan.ts"
-import { mainProblem, problemsOf, type SmallestRun, type TestReport } from "../plan/TestReport.ts"
+import { problemsOf, type SmallestRun, type TestReport } from "../plan/TestReport.ts"
 
 /** The smallest run that was found, and its description for the report. */
 export interface Smallest {
@@ -31,7 +32,7 @@ export interface Watcher {
 }
 
 /**
- * Finds the smallest run of a plan that has the first problem of the report. Returns undefined if the problem is not
+ * Finds the smallest run of a plan that has the `KeptProblem` of the report. Returns undefined if the problem is not
  * shown by operations, as for a limit, or if no smaller run fails often enough.
  */
 export const findSmallest = Effect.fn("findSmallest")(function* (
@@ -43,7 +44,7 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
   const isRepeatable = plan.nodes.kind !== "process"
   const { atMost, each, last } = isRepeatable ? simulated : ofProcesses
   const { options, strict, workload } = plan
-  const problem = mainProblem(report)
+  const problem = KeptProblem.of(report, record.history)
   if (problem === undefined) {
     return undefined
   }
@@ -53,7 +54,9 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
     record: TestRecord,
     found: Pick<Verdict, "anomalies" | "warnings">
   ): Shrink.Run => {
-    const anomalies = problemsOf({ ...found, strict })
+    const anomalies = problemsOf({ ...found, strict: strict || report.warnings.includes(problem) }).filter((anomaly) =>
+      KeptProblem.showsBug(workload, record.history, anomaly)
+    )
     const alike = anomalies.filter((anomaly) => anomaly.name === name && isUntested(anomaly) === isUntested(problem))
     const isKept =
       alike.length > 0 && Causes.isKept(problem, alike, { ...record, ...options, workload: workloads[workload] })
@@ -138,7 +141,7 @@ export const reportOfSmallest = (
       each.name === said.name ? Evidence.ofSmallest(each, said, options) : each
     )
   const report = { ...judged, anomalies: sorted(judged.anomalies), warnings: sorted(judged.warnings) }
-  const evidence = problemsOf(report).find(({ name }) => name === said.name)
+  const evidence = [...report.anomalies, ...report.warnings].find(({ name }) => name === said.name)
   return { report, said: { ...said, ...(evidence && { evidence }) } }
 }
 

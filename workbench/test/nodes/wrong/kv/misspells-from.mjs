@@ -1,0 +1,10 @@
+// Reads the field `form` of a cas instead of `from`, and so refuses every cas.
+// `glomers test -w lin-kv --node-count 1 --concurrency 4 --rate 100 --time-limit 2` finds never-succeeded.
+import { serve } from "../serve.mjs"
+const data = new Map()
+const error = (code) => ({ type: "error", code })
+serve({
+  read: ({ key }) => (data.has(key) ? { value: data.get(key) } : error(20)),
+  write: ({ key, value }) => void data.set(key, value),
+  cas: ({ form, key, to }) => (!data.has(key) ? error(20) : data.get(key) === form ? void data.set(key, to) : error(22))
+})

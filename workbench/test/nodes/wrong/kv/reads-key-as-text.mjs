@@ -1,0 +1,10 @@
+// Stores its keys as numbers, but a read looks for them as strings.
+// `glomers test -w lin-kv --node-count 1 --concurrency 4 --rate 100 --time-limit 2` finds never-succeeded.
+import { serve } from "../serve.mjs"
+const data = new Map()
+const error = (code) => ({ type: "error", code })
+serve({
+  read: ({ key }) => (data.has(String(key)) ? { value: data.get(key) } : error(20)),
+  write: ({ key, value }) => void data.set(key, value),
+  cas: ({ from, key, to }) => (!data.has(key) ? error(20) : data.get(key) === from ? void data.set(key, to) : error(22))
+})
