@@ -3,6 +3,7 @@
  * choices can be removed one by one, see `Scenario`.
  */
 import { Clock, Duration, Effect, Equal, Hash, Option, Predicate, Schedule } from "effect"
+import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Anomaly } from "../../checkers/Verdict.ts"
 import { type History, invocations, isClientOperation, pairs } from "../../record/History.ts"
 import { isStrike } from "../../world/faults/Intervention.ts"
@@ -27,8 +28,40 @@ export interface Shrunk {
   readonly isMinimal: boolean
 }
 
-/** Shrinks a run that has the anomaly `options.name`. */
+/**
+ * Shrinks a run that has the anomaly `options.name`. The result has no gaps in the names of its nodes, because gaps
+ * break a correct node that computes its place in a ring or a tree from its name.
+ */
 export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, options: Options<R>) {
+  // A node's name decides its random numbers, so the nodes keep their names until the run is small.
+  const shrunk = yield* reduce(whole, options, "any")
+  const renamed = Simpler.withFirstNames(shrunk.run.options, nodesOf(whole.options))
+  if (renamed === undefined) {
+    return shrunk
+  }
+  const search = yield* startSearch(shrunk.run, countingFrom(shrunk.tried, options))
+  if (!(yield* search.firstOf(underSeeds(renamed, options.isRepeatable ? someSeeds : seedsOfProcesses)))) {
+    const tried = shrunk.tried + search.tried()
+    const again = yield* reduce(whole, countingFrom(tried, options), "last")
+    return { ...again, tried: tried + again.tried }
+  }
+  if (shrunk.isMinimal && options.isRepeatable) {
+    // The report says that each fault is needed, which must hold under the new names too.
+    const { best, minimize } = search
+    yield* minimize(best().options.interventions ?? [], (interventions) => [{ ...best().options, interventions }])
+  }
+  const isMinimal = shrunk.isMinimal && !search.isOver()
+  return { run: search.best(), size: search.size(), tried: shrunk.tried + search.tried(), isMinimal }
+})
+
+/** The options of a search that follows others, whose runs its progress includes. */
+const countingFrom = <R>(earlier: number, options: Options<R>): Options<R> => ({
+  ...options,
+  onTried: (size, tried, best) => options.onTried?.(size, earlier + tried, best) ?? Effect.void
+})
+
+/** Removes operations and faults from a run, and either any of its nodes or only the last nodes. */
+const reduce = Effect.fnUntraced(function* <R>(whole: Run, options: Options<R>, removable: "any" | "last") {
   const search = yield* startSearch(whole, options)
   const { attempt, best, firstOf, minimize, size } = search
 
@@ -92,16 +125,21 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
     yield* firstOf(tests.map(Simpler.all))
   })
 
+  const withNodes = (some: ReadonlyArray<NodeId>, othersTakeOver = false): Candidate =>
+    removable === "any" ||
+    nodesOf(whole.options)
+      .slice(0, some.length)
+      .every((node) => some.includes(node))
+      ? Simpler.withNodes(best().options, some, { othersTakeOver })
+      : undefined
+
   const fewerNodes = Effect.gen(function* () {
     // Removes many nodes at once: if only a few are missing, messages may find another way around a cut.
     const concerned = Simpler.concerned(best().options)
     const others = nodesOf(best().options).filter((node) => !concerned.includes(node))
     const guesses = [concerned, ...others.map((node) => concerned.concat(node))]
-    yield* firstOf(guesses.map((some) => Simpler.withNodes(best().options, some)))
-    yield* minimize(nodesOf(best().options), (some) => [
-      Simpler.withNodes(best().options, some),
-      Simpler.withNodes(best().options, some, { othersTakeOver: true })
-    ])
+    yield* firstOf(guesses.map((some) => withNodes(some)))
+    yield* minimize(nodesOf(best().options), (some) => [withNodes(some), withNodes(some, true)])
   })
 
   const fewerOperations = (seeds: number) =>
@@ -212,6 +250,9 @@ const manyOperations = 1000
 const someSeeds = 24
 const manySeeds = 500
 
+/** The number of seeds for a renamed test of processes, each of whose runs takes seconds. */
+const seedsOfProcesses = 4
+
 /** Among so many seeds, one usually elects the leader that the faults strike. */
 const electionSeeds = 12
 
@@ -239,7 +280,7 @@ export interface Options<R> {
   readonly run: (options: TestOptions) => Effect.Effect<Run, never, R>
   /** Whether a test always runs the same, as in simulated time. */
   readonly isRepeatable: boolean
-  /** The CPU time after which the search is cut off; real time if tests are not repeatable, as those mostly wait. */
+  /** The CPU time after which each search is cut off; real time if tests are not repeatable, as those mostly wait. */
   readonly atMost: Duration.Duration
   /** Called after each attempt, with the smallest run so far. */
   readonly onTried?: (size: Size, tried: number, best: Run) => Effect.Effect<void, never, R>

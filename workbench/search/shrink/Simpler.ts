@@ -53,6 +53,26 @@ export const withNodes = (
   }
 }
 
+/** The test in which the nodes have the first of these names, in order. The interventions follow their nodes. */
+export const withFirstNames = (options: TestOptions, names: ReadonlyArray<NodeId>): TestOptions | undefined => {
+  const nodes = nodesOf(options)
+  const nameOf = (node: NodeId): NodeId => names[nodes.indexOf(node)] ?? node
+  return nodes.every((node) => nameOf(node) === node)
+    ? undefined
+    : {
+        ...options,
+        nodeNames: nodes.map(nameOf),
+        interventions: (options.interventions ?? []).map((each) => renamed(each, nameOf))
+      }
+}
+
+const renamed = (each: Intervention.Intervention, nameOf: (node: NodeId) => NodeId): Intervention.Intervention =>
+  Intervention.isOfMessage(each)
+    ? { ...each, src: nameOf(each.src), dest: nameOf(each.dest) }
+    : each.what === "skew"
+      ? { ...each, nodes: [nameOf(each.nodes[0])] }
+      : { ...each, nodes: each.nodes.map(nameOf) }
+
 /** Moves one intervention at a time to an earlier message. The cause of the later one may then be removable. */
 export const earlierMessages = function* (options: TestOptions): Iterable<TestOptions> {
   const { interventions = [] } = options
