@@ -7,12 +7,13 @@
 import { checkStats } from "../../checkers/Composite.ts"
 import { byWeight, isUntested } from "../../checkers/findings/Finding.ts"
 import type { Anomaly } from "../../checkers/Verdict.ts"
+import type { Evidence } from "../../explain/Evidence.ts"
 import { mainProblem, problemsOf, type TestReport } from "../../plan/TestReport.ts"
 import type { History, Operation } from "../../record/History.ts"
 import type { WorkloadName } from "../../workloads/Workloads.ts"
 
 /** The problem to shrink a run for. Undefined if no problem of the run shows a bug. */
-export const of = (report: TestReport, history: History): Anomaly | undefined => {
+export const of = (report: TestReport, history: History): Evidence | undefined => {
   const { warnings, workload } = report
   const main = mainProblem(report)
   if (main === undefined || !mayRestOnRefusals(workload, main)) {
