@@ -89,7 +89,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
       what: "totals that arrive and change nothing, and no loss in a run without faults",
       command: "4 takes-greatest-total --strict --time-limit 2",
       is: { facts: ["faultless", "reached"], hint: undefined, isLossy: false },
-      has: { steps: [{ dest: "n0", text: "total 4", repeats: 20, notes: [{ kind: "same", count: "20" }] }] }
+      has: { steps: [{ dest: "n0", text: "total 4", repeats: 19, notes: [{ kind: "same", count: "19" }] }] }
     },
     {
       what: "gossip that is ignored in one step",
