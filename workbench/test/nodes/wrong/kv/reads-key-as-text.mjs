@@ -1,5 +1,5 @@
 // Stores its keys as numbers, but a read looks for them as strings.
-// `glomers test -w lin-kv --node-count 1 --concurrency 4 --rate 100 --time-limit 2` finds never-succeeded.
+// `glomers test lin-kv --nemesis "" --node-count 1 --concurrency 4 --rate 100 --time-limit 2` finds never-succeeded.
 import { serve } from "../serve.mjs"
 const data = new Map()
 const error = (code) => ({ type: "error", code })
