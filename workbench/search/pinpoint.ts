@@ -72,13 +72,19 @@ export const pinpoint = Effect.fn("pinpoint")(function* <E, R>(
 
 /** Takes the assumed batch at the last moment out of the counts of a result. */
 const withoutAssumed = ({ high, low, shares, verdict }: Found): Found => {
-  const real = ({ atNanos, fails, of }: Share): Share => ({ atNanos, fails: fails - batch, of: of - batch })
   const end = shares.at(-1)!
-  const futures = shares.with(-1, real(end)).filter(({ of }) => of > 0)
+  const futures = [...shares.slice(0, -1), lessBatch(end)].filter(({ of }) => of > 0)
   const itself = { atNanos: end.atNanos, fails: 1, of: 1 }
   // In a run of a single instant, the start is the last moment too.
-  return { verdict, low: shares.length === 1 ? real(low) : low, high: real(high), shares: [...futures, itself] }
+  return {
+    verdict,
+    low: shares.length === 1 ? lessBatch(low) : low,
+    high: lessBatch(high),
+    shares: [...futures, itself]
+  }
 }
+
+const lessBatch = ({ atNanos, fails, of }: Share): Share => ({ atNanos, fails: fails - batch, of: of - batch })
 
 /** The times in order, with regular times between them, because a run may go wrong while no message is sent. */
 const momentsOf = (times: Iterable<number>): ReadonlyArray<number> => {
