@@ -31,7 +31,8 @@ const releases = [
   "34cfc8e9",
   "198b9fe6",
   "5ca26a78",
-  "4ca7c6ad"
+  "4ca7c6ad",
+  "39d6c87c"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
