@@ -4,7 +4,7 @@
  * So Effect's own `SqlMessageStorage` and `SqlRunnerStorage` run as in production, and so do the queries of the
  * application. One transaction runs at a time, and others wait for it.
  */
-import { Context, Effect, Layer, Record, Result, Stream } from "effect"
+import { Context, Effect, Layer, Option, Record, Result, Stream } from "effect"
 import * as Reactivity from "effect/reactivity/Reactivity"
 import { SqlClient, type SqlConnection, SqlError, Statement } from "effect/sql"
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite"
@@ -148,9 +148,25 @@ export const client = (port: Port): Layer.Layer<SqlClient.SqlClient> => {
       compiler: Statement.makeCompilerSqlite(),
       beginTransaction: "BEGIN IMMEDIATE",
       releaseSavepoint: (name) => `RELEASE SAVEPOINT ${name}`,
+      // SQLite keeps a transaction open if its COMMIT fails.
+      onCommitFailure: (failed) => Effect.asVoid(failed.executeUnprepared("ROLLBACK", [], undefined)),
       spanAttributes: []
-    })
+    }).pipe(Effect.map(withRetryableConflicts))
   ).pipe(Layer.provide(Reactivity.layer))
+}
+
+/** Makes a conflict retryable for the outermost transaction, even if the application has tolerated its first error. */
+const withRetryableConflicts = (sql: SqlClient.SqlClient): SqlClient.SqlClient => {
+  const { transactionService, withTransaction } = sql
+  const retryable = <E>(error: E): E | SqlError.SqlError =>
+    SqlError.isSqlError(error) && error.reason.cause instanceof Transaction.Conflict
+      ? toSqlError(new Transaction.Conflict(true))
+      : error
+  const outermost: typeof withTransaction = (effect) =>
+    Effect.flatMap(Effect.serviceOption(transactionService), (outer) =>
+      Option.isSome(outer) ? withTransaction(effect) : Effect.mapError(withTransaction(effect), retryable)
+    )
+  return Object.assign(sql, { withTransaction: outermost })
 }
 
 /** Effect classifies an error by its `errno`, which `node:sqlite` calls `errcode`. */

@@ -2,8 +2,8 @@
  * The transaction of one session of the simulated database. It commits all of its statements or none.
  *
  * An idle transaction is suspended: it is rolled back, so other sessions can write. When it continues, its statements
- * are replayed. It is aborted if their results differ, if SQLite ends it, or if its COMMIT fails. An aborted
- * transaction is rolled back at once, and refuses further statements until its client rolls it back too.
+ * are replayed. It is aborted if their results differ, or if SQLite ends it. An aborted transaction is rolled back at
+ * once, and refuses further statements until its client rolls it back too, or begins another transaction.
  */
 import { Result } from "effect"
 import type { DatabaseSync, StatementSync } from "node:sqlite"
@@ -30,6 +30,19 @@ export interface Engine {
   readonly perform: (statement: Statement, nanos: number) => Result.Result<unknown, unknown>
 }
 
+/**
+ * The error of a statement after a replay that differed. Only the first such statement gets a retryable error, because
+ * an application that retries single statements would otherwise never reach its ROLLBACK.
+ */
+export class Conflict extends Error {
+  readonly errcode: number | undefined
+
+  constructor(isRetryable: boolean) {
+    super("could not serialize access due to a concurrent update")
+    this.errcode = isRetryable ? sqliteBusy : undefined
+  }
+}
+
 export const make = (): Transaction => ({ done: [], state: "running" })
 
 /** Executes the next statement of a session. No other session may have a transaction open in SQLite. */
@@ -39,15 +52,17 @@ export const execute = (
   statement: Statement,
   nanos: number
 ): Result.Result<unknown, unknown> => {
-  if (transaction.state === "suspended") {
+  const wasSuspended = transaction.state === "suspended"
+  if (wasSuspended) {
     resume(transaction, engine)
   }
-  if (transaction.state !== "running") {
-    return answerAborted(transaction, statement)
+  if (transaction.state !== "running" && !begin.test(statement.sql)) {
+    return answerAborted(transaction, statement, wasSuspended)
   }
+  transaction.state = "running"
   const wasOpen = engine.sqlite.isTransaction
   const result = engine.perform(statement, nanos)
-  if (wasOpen && Result.isFailure(result) && (!engine.sqlite.isTransaction || commit.test(statement.sql))) {
+  if (wasOpen && Result.isFailure(result) && !engine.sqlite.isTransaction) {
     abort(transaction, engine, "ended")
   } else if (engine.sqlite.isTransaction) {
     transaction.done.push({ statement, nanos, outcome: outcomeOf(result) })
@@ -82,25 +97,27 @@ const abort = (transaction: Transaction, { sqlite }: Engine, reason: Abort): voi
   transaction.state = reason
 }
 
-/** The client's clean-up succeeds, because Effect would replace the application's own error with a defect otherwise. */
-const answerAborted = (transaction: Transaction, { sql }: Statement): Result.Result<unknown, unknown> => {
+const answerAborted = (
+  transaction: Transaction,
+  { sql }: Statement,
+  isFirst: boolean
+): Result.Result<unknown, unknown> => {
   if (rollback.test(sql)) {
     transaction.state = "running"
   }
+  // The client's clean-up succeeds, because Effect would otherwise replace the application's own error with a defect.
   if (cleanUp.test(sql)) {
     return Result.succeed([])
   }
   return Result.fail(
-    transaction.state === "conflicting"
-      ? Object.assign(new Error("could not serialize access due to a concurrent update"), { errcode: sqliteBusy })
-      : new Error("the transaction has already ended")
+    transaction.state === "conflicting" ? new Conflict(isFirst) : new Error("the transaction has already ended")
   )
 }
 
 /** A copy of the rows or of the error, since the application may change the originals. */
 const outcomeOf = (result: Result.Result<unknown, unknown>): unknown => structuredClone(Result.merge(result))
 
-const commit = /^\s*(COMMIT|END)\b/i
+const begin = /^\s*BEGIN\b/i
 const rollback = /^\s*ROLLBACK(\s+TRANSACTION)?[\s;]*$/i
 /** Rolls back a transaction or a savepoint, or releases a savepoint. */
 const cleanUp = /^\s*(ROLLBACK|RELEASE)\b/i

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Effect, Exit, Layer, Schema, type Scope } from "effect"
+import { Cause, Effect, Exit, Layer, Schedule, Schema, type Scope } from "effect"
 import { SqlClient, SqlError } from "effect/sql"
 import * as Application from "../../../exports/effect-cluster/Application.ts"
 
@@ -13,6 +13,9 @@ const withTables = Effect.tap(SqlClient.SqlClient, (sql) => Effect.forEach(table
 const insert = (sql: SqlClient.SqlClient, owner: number, step: number) =>
   sql`INSERT INTO rows (owner, step) VALUES (${owner}, ${step}) RETURNING number`
 
+const whileRetryable = (effect: Effect.Effect<unknown, SqlError.SqlError>) =>
+  Effect.retry(effect, { while: ({ isRetryable }) => isRetryable, schedule: Schedule.spaced("1 second") })
+
 /** Each step of a transaction first stores a row. These statements follow, and a failure of any of them is tolerated. */
 const sequels = {
   nothing: () => Effect.void,
@@ -20,6 +23,8 @@ const sequels = {
   longWait: () => Effect.sleep("6 seconds"),
   read: (sql: SqlClient.SqlClient) => sql`SELECT count(*) FROM rows`,
   duplicate: insert,
+  retried: (sql: SqlClient.SqlClient) => whileRetryable(sql`SELECT 1`),
+  nestedRetried: (sql: SqlClient.SqlClient) => whileRetryable(sql.withTransaction(sql`SELECT 1`)),
   nested: (sql: SqlClient.SqlClient, owner: number, step: number) =>
     sql.withTransaction(Effect.andThen(insert(sql, owner, -1), insert(sql, owner, step))),
   // The next two prevent the commit: SQLite ends the transaction at once, or refuses its COMMIT.
@@ -34,7 +39,7 @@ const Transaction = Schema.Struct({
   process: between(0, 2),
   beginMillis: Schema.Literals([0, 300, 1000, 4000]),
   steps: Schema.NonEmptyArray(
-    Schema.Literals(["nothing", "shortWait", "longWait", "read", "duplicate", "nested"])
+    Schema.Literals(["nothing", "shortWait", "longWait", "read", "duplicate", "nested", "retried", "nestedRetried"])
   ).check(Schema.isMaxLength(4)),
   last: Schema.Literals(["nothing", "shortWait", "longWait", "duplicate", "nested", "rollback", "deferred"]),
   end: Schema.Literals(["commit", "optional statement", "own error", "timeout"])
@@ -172,15 +177,40 @@ describe("a transaction in the database of it.runners", () => {
     )
   )
 
-  it.live("can be rolled back by hand after a failed COMMIT, and its connection then works again", () =>
+  it.live.each(["retried", "nestedRetried"] as const)(
+    "fails as a whole with a retryable error after a conflict, even if a part of it is %s",
+    (name) =>
+      Effect.gen(function* () {
+        const clients: Array<SqlClient.SqlClient> = []
+        const layer = Layer.effectDiscard(Effect.map(withTables, (sql) => clients.push(sql)))
+        const finished = yield* Application.run(layer, options, { seed: "1" }, () =>
+          Effect.gen(function* () {
+            const sql = yield* SqlClient.SqlClient
+            const other = clients.find((each) => each !== sql)!
+            yield* Effect.forkScoped(Effect.delay(insert(other, 1, 0), "1 second"))
+            const transaction = Effect.all([insert(sql, 0, 0), sequels.longWait(), sequels[name](sql)])
+            return yield* Effect.flip(sql.withTransaction(transaction))
+          })
+        )
+        assert.isTrue((yield* finished.exit).isRetryable)
+      })
+  )
+
+  const [insertLine, insertRow] = ["INSERT INTO lines VALUES (1)", "INSERT OR ROLLBACK INTO rows (number) VALUES (1)"]
+
+  it.live.each([
+    { before: [insertLine], failing: "commit", after: ["rollback transaction;", insertRow] },
+    { before: [insertLine], failing: "commit", after: [insertRow, "commit"] },
+    { before: [insertRow], failing: insertRow, after: ["begin", insertRow, "commit"] }
+  ])("that is written by hand goes on after a failed $failing with $after", ({ after, before, failing }) =>
     run(
       Effect.fnUntraced(function* (sql) {
         const connection = yield* sql.reserve
         const execute = (text: string) => connection.executeValues(text, [])
-        yield* Effect.forEach(["begin", "INSERT INTO lines VALUES (-1)"], execute)
-        yield* Effect.flip(execute("commit transaction;"))
-        yield* execute("rollback transaction;")
-        assert.isEmpty(yield* execute("SELECT * FROM lines"))
+        yield* Effect.forEach(["begin", ...before], execute)
+        yield* Effect.flip(execute(failing))
+        yield* Effect.forEach(after, execute)
+        assert.lengthOf(yield* sql`SELECT * FROM rows`, 1)
       })
     )
   )
