@@ -39,7 +39,7 @@ export const compile = (code: string, file: string): unknown => {
 
 const isV8 = String(new Error("probe").stack).startsWith("Error: probe")
 
-/** The limit of V8. A failure shows only the end of a node's log, from which more frames would push the message. */
+/** The limit of V8. A failure shows only the end of a node's log, so more frames would push the message out. */
 const maxFrames = 10
 
 /** The name of the file that each imported script stands for. */
