@@ -10,7 +10,7 @@ import { isClient } from "../record/isClient.ts"
 import { bodyOf, type Traced } from "../record/Trace.ts"
 import type { Run } from "./IndexedRun.ts"
 import { numbersIn } from "./Relevance.ts"
-import { fromJsonText, isPair, wordsOf } from "./StoredValues.ts"
+import { fromJsonText, isPair, nameOfShard, wordsOf } from "./StoredValues.ts"
 
 /** A commit of a log that a node did not list later. */
 export interface LostCommit {
@@ -71,8 +71,8 @@ const ownerOf = (log: string, name: string): "the log" | "another log" | "a shar
   return wordsOfLog.length > 0 && wordsOfLog.every((word) => words.includes(word)) ? "the log" : "unnamed"
 }
 
-/** A name like `commits_3`, and a name whose only number follows `shard` or `node`. A key's name has quotes. */
-const namesOfShards: ReadonlyArray<RegExp> = [/^"?commits[^\da-z]?\d+"?$/i, /^\D*(shard|node)[^\da-z]?\d+\D*$/i]
+/** A name like `commits_3`, and any other name of a shard. A key's name has quotes. */
+const namesOfShards: ReadonlyArray<RegExp> = [/^"?commits[^\da-z]?\d+"?$/i, nameOfShard]
 
 /** The parts of a value that may hold a commit, with their names. A long list of scalars holds records. */
 const partsOf = (value: object): ReadonlyArray<readonly [name: string, part: unknown]> => {

@@ -63,31 +63,48 @@ export const overwrite = (run: Run, anomaly: Anomaly, proof: Proof): ((overwrite
     )
 }
 
-/** The writes of a proof to the anomaly's key. Of a lost write's proof, only the lost write counts. */
-const writesInQuestion = ({ workload }: Run, { name }: Anomaly, { changing, named }: Proof): ReadonlyArray<Written> =>
-  changing
-    .flatMap(({ invocation }) => (workload.written ?? workload.rewritten)!(invocation))
-    .filter((write) => named.key === undefined || same(write.key, named.key))
-    .filter((write) => name !== "lost-write" || isNamed(named, write))
+/**
+ * The writes of a proof to the anomaly's key. Of a lost write's proof, only the lost write counts. If two lists disagree,
+ * the proof has their readers, so the elements of those lists stand for the writes.
+ */
+const writesInQuestion = ({ workload }: Run, { finding, name }: Anomaly, proof: Proof): ReadonlyArray<Written> => {
+  const { changing, named } = proof
+  return finding?.kind === "incompatible-order"
+    ? [finding.read, finding.other].flat().map((value) => ({ key: named.key, value }))
+    : changing
+        .flatMap(({ invocation }) => (workload.written ?? workload.rewritten)!(invocation))
+        .filter((write) => named.key === undefined || same(write.key, named.key))
+        .filter((write) => name !== "lost-write" || isNamed(named, write))
+}
 
-/** Whether an overwrite removed a client's value that its node had not seen, and no later write brought it back. */
-const removes = ({ basis, later, name, replaced, written }: Overwrite, { key, value }: Written): boolean => {
+/**
+ * Whether an overwrite removed a client's value that its node had not seen, and no later write brought it back. Of two
+ * equal updates, such as two cas, one is lost although the value stays.
+ */
+const removes = ({ basis, later, name, replaced, written }: Overwrite, write: Written): boolean => {
+  const { isBlind, key, value } = write
   const words = wordsIn(value)
   // A version or an offset may equal the value, so the occurrences are counted.
   const countIn = (stored: unknown): number =>
     wordsIn(partsUnder(key, name, stored)).filter((word) => words.includes(word)).length
   const count = countIn(replaced)
   const lacksValue = (stored: unknown): boolean => countIn(stored) < count
-  return lacksValue(basis) && lacksValue(written) && later().every(lacksValue)
+  const isRepeated = isBlind === false && same(replaced, written)
+  return lacksValue(basis) && (isRepeated || (lacksValue(written) && later().every(lacksValue)))
 }
 
-/** The changed words of a counter of offsets: a single number under the log's name, or under a name for all logs. */
+/**
+ * The changed words of a counter of offsets, which is stored under the log's name or under a name for all logs. Unlike
+ * a list of records, a counter does not grow once it exists.
+ */
 const changedOffsets = (overwrite: Overwrite, log: unknown): ReadonlyArray<string> => {
   const { name } = overwrite
   const counterIn = (stored: unknown): unknown =>
     /\d/.test(name) || Predicate.isObjectOrArray(stored) ? partsUnder(log, name, stored) : stored
   const [basis, replaced, written] = [overwrite.basis, overwrite.replaced, overwrite.written].map(counterIn)
-  return numbersIn(replaced).length === 1 ? changedWords({ basis, replaced, written }) : []
+  return [0, numbersIn(replaced).length].includes(numbersIn(basis).length)
+    ? changedWords({ basis, replaced, written })
+    : []
 }
 
 /**

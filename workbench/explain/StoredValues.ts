@@ -4,18 +4,23 @@ import { label } from "../data/JsonValue.ts"
 
 /**
  * The parts of a value that belong to a client's `key`. The `name` of the value or of a part must name that key, and a
- * name with another number is taken for that of another key. In a workload without keys, the whole value counts.
+ * name with another number is taken for that of another key, unless it names a shard. In a workload without keys, the
+ * whole value counts.
  */
 export const partsUnder = (key: unknown, name: string, stored: unknown): ReadonlyArray<unknown> => {
   const value = fromJsonText(stored)
-  if (key === undefined || isNameOf(key, name)) {
+  const isShard = nameOfShard.test(name)
+  if (key === undefined || (!isShard && isNameOf(key, name))) {
     return [value]
   }
-  const isOfAnotherKey = wordsOf(name).some((word) => /^\d+$/.test(word))
+  const isOfAnotherKey = !isShard && wordsOf(name).some((word) => /^\d+$/.test(word))
   return isOfAnotherKey || !Predicate.isObjectOrArray(value)
     ? []
     : namedParts(value).flatMap(([field, part]) => partsUnder(key, field, part))
 }
+
+/** A name whose only number follows `shard` or `node`. */
+export const nameOfShard: RegExp = /^\D*(shard|node)[^\da-z]?\d+\D*$/i
 
 /** The parts of a value with their names. `[6, 16]` and `{ "key": 6, "value": 16 }` have one part, whose name is 6. */
 const namedParts = (value: object): ReadonlyArray<readonly [name: string, part: unknown]> => {

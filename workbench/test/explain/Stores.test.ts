@@ -79,6 +79,12 @@ const race = ({ read, write }, key, [basis, replaced, written]) => {
   write("n1", key, written)
 }
 
+/** Both nodes read `basis`, and then write the same value. */
+const equalUpdates = (store, key, basis, written) => {
+  store.read("n0", key, basis)
+  race(store, key, [basis, written, written])
+}
+
 /** The ways in which a node may store the values of the keys 6 and 7 in one key. */
 const formats = Object.entries({
   fields: (six, seven) => ({ 6: six, 7: seven }),
@@ -121,6 +127,47 @@ describe("an overwrite", () => {
   ])("of the store's key $key gives the cause $cause for a lost write to key 6", ({ cause, key }) =>
     assert.strictEqual(lostWrite((store) => race(store, key, [1, 16, 13])).cause?.kind, cause)
   )
+
+  it.each([
+    { key: "shard-0", values: [{}, { 6: 16 }, { 8: 1 }], cause: "blind-write" },
+    { key: "shard_6", values: [{}, { 8: 16 }, { 8: 1 }], cause: undefined }
+  ])("of the shard $key gives the cause $cause by the shard's fields", ({ cause, key, values }) =>
+    assert.strictEqual(lostWrite((store) => race(store, key, values)).cause?.kind, cause)
+  )
+
+  it("is the cause if it repeats a cas that its node has not seen", () => {
+    const { call, explain, store } = script("lin-kv")
+    const cas = [0, [1, 3]]
+    const first = call(0, { type: "cas" }, cas, {}, cas, {}, () => equalUpdates(store, "0", 1, 3))
+    const second = call(1, { type: "cas" }, cas, {}, cas)
+    const facts = { key: 0, f: "cas", value: [1, 3], isRefused: false, entry: second.index, held: [[3]], before: 2 }
+    assert.strictEqual(explain({ kind: "nonlinearizable", ...facts }, [first, second]).cause?.kind, "blind-write")
+  })
+
+  it("is the cause if it removed an element of one of two lists that disagree", () => {
+    const { call, explain, store } = script("txn-list-append")
+    const reading = (node, list, during) => {
+      const txn = [["r", 8, list]]
+      return call(node, { type: "txn" }, [["r", 8, null]], { txn }, txn, {}, during)
+    }
+    const reads = [reading(0, [1, 2], () => race(store, "db", [{}, { 8: [1, 2] }, { 8: [3] }])), reading(1, [3])]
+    const finding = { kind: "incompatible-order", over: "lists", key: 8, read: [1, 2], other: [3] }
+    const transactions = reads.map(({ index }) => index)
+    assert.strictEqual(explain({ ...finding, transactions }, reads).cause?.kind, "blind-write")
+  })
+
+  it.each([
+    { counter: (last) => last, cause: "blind-write" },
+    { counter: (last) => ({ first: 1, last }), cause: "blind-write" },
+    { counter: (last) => Array.from({ length: last }, (_, index) => index + 1), cause: undefined }
+  ])("of a log's offset counts only if the value is a counter, which does not grow: $cause", ({ cause, counter }) => {
+    const { call, explain, store } = script("kafka")
+    const sending = (node, msg, during) =>
+      call(node, { type: "send" }, [["send", "10", msg]], { offset: 5 }, [["send", "10", [5, msg]]], {}, during)
+    const sends = [sending(0, 70, () => equalUpdates(store, "meta_10", counter(4), counter(5))), sending(1, 71)]
+    const finding = { kind: "inconsistent-offsets", key: "10", offset: 5, values: [70, 71] }
+    assert.strictEqual(explain(finding, sends).cause?.kind, cause)
+  })
 
   it("is not the cause if a later write brought the value back", () => {
     const { cause } = lostWrite((store) => {
