@@ -6,7 +6,7 @@ import type { Body } from "../../../src/protocol/Message.ts"
 import { decode } from "../../data/Bodies.ts"
 import { abridge, truncate } from "../../data/DisplayText.ts"
 import { canonical } from "../../data/JsonValue.ts"
-import { list } from "../../data/list.ts"
+import { counted, list } from "../../data/list.ts"
 import { seconds } from "./Description.ts"
 import type { StoredCause } from "./StoredCause.ts"
 
@@ -51,7 +51,7 @@ const causes = {
   "silent-node": (facts: Silence) =>
     `${facts.dest} has answered nothing since ${facts.since === null ? "the test began" : seconds(facts.since)}` +
     { always: "", later: ", when no fault was in force", none: ", with no fault in force" }[facts.faults] +
-    `. The first of ${facts.open} requests that it left open is ${quote(facts.body)} from ${facts.src}` +
+    `. It left at least ${counted(facts.open, "request")} open, beginning with ${quote(facts.body)} from ${facts.src}` +
     (facts.next ? `. It had sent nothing since it received ${quote(facts.next.body)} from ${facts.next.src}` : ""),
   "stopped-timer": ({ at, body, dest, error, rest, src }: Sent & { error: Body; at: number; rest: number }) =>
     `The timer of ${src} never sent anything again after an error: at ${seconds(at)}, ${dest} answered its ${quote(body)} ` +

@@ -63,6 +63,16 @@ it.each([
   assert.containSubset(cause, { kind: "silent-node", ...each.first })
 })
 
+it("a peer's message is no open request if only clients get replies to its type, but may be the last that arrived", () => {
+  const { call, explain, send } = script("g-counter")
+  const late = call(0, { type: "read" }, null, { value: 0 }, null, { type: "info" })
+  send("n1", "n0", { type: "read", msg_id: 99 })
+  send("c3", "n0", { type: "read", msg_id: 1 })
+  const last = call(1, { type: "read" }, null, { value: 0 }, null, { type: "info" })
+  const { message } = explain({ kind: "never-succeeded", f: "read", count: 2 }, [late, last])
+  assert.match(message, /It left at least 1 request open, beginning with \S+ from c3\. .* received \S+ from n1/)
+})
+
 it("the change of a long object shows only the fields that differ", () => {
   const before = { incarnation: 51668582419889, version: 1767225600010, total: 0 }
   assert.strictEqual(changeOf("seq-kv", "n0", before, { ...before, total: 4 }).text, "n0: {total: 0 → 4}")

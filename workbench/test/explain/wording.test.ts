@@ -30,7 +30,7 @@ describe("the wording", () => {
       "n1 answered {"type":"news"} from n0 only after 6.000 s, and clients wait for 5.000 s.
       n0 refused add 1 after its client had given up, as nodes did with 2 other operations. A refused operation must never take place.
       n1 answered {"type":"news"} from n0 with an error: total is not defined.
-      n1 has answered nothing since 0.001 s, with no fault in force. The first of 7 requests that it left open is {"type":"news"} from n0. It had sent nothing since it received {"type":"pass"} from n0.
+      n1 has answered nothing since 0.001 s, with no fault in force. It left at least 7 requests open, beginning with {"type":"news"} from n0. It had sent nothing since it received {"type":"pass"} from n0.
       The timer of n0 never sent anything again after an error: at 1.000 s, n1 answered its {"type":"news"} with {"type":"error","code":20}. In the remaining 9.000 s, n0 at most reacted to messages.
       50 % of the last 10000 messages between servers were the same: n0 sent n1 {"type":"news"}, one of them in reply to {"type":"ask"}. n1 sent the same back, and n0 sent it again.
       n0 sent n1 {"type":"news"} at least 900 times, and none of these arrived: n0 was cut off from n1.
