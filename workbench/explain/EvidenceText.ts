@@ -94,7 +94,8 @@ const routeOf = ({ message, node }: Step): string => (message ? `${message.src} 
 
 const changeText = ({ node, text }: Change): string => `${node}${text.startsWith("[") ? "" : "."}${text}`
 
-const operationLimit = 10
+/** The entries of seven operations, which a proof of `nonlinearizable` may need. */
+const operationLimit = 14
 
 const leftOut = (count: number, what: string): Array<string> => (count > 0 ? [`      … ${count} more ${what} …`] : [])
 
