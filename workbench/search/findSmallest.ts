@@ -21,6 +21,9 @@ export interface Smallest {
   readonly said: SmallestRun
   readonly options: TestOptions
   readonly record: TestRecord
+  /** Whether warnings fail the run. They do if the run was shrunk for a warning, even without `--strict`. */
+  readonly strict: boolean
+  readonly formerNames: Shrink.Shrunk["formerNames"]
 }
 
 /** Callbacks for the progress of a search. */
@@ -43,18 +46,19 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
 ) {
   const isRepeatable = plan.nodes.kind !== "process"
   const { atMost, each, last } = isRepeatable ? simulated : ofProcesses
-  const { options, strict, workload } = plan
+  const { options, workload } = plan
   const problem = KeptProblem.of(report, record.history)
   if (problem === undefined) {
     return undefined
   }
   const { name } = problem
+  const strict = plan.strict || report.warnings.includes(problem)
   const runOf = (
     options: TestOptions,
     record: TestRecord,
     found: Pick<Verdict, "anomalies" | "warnings">
   ): Shrink.Run => {
-    const anomalies = problemsOf({ ...found, strict: strict || report.warnings.includes(problem) }).filter((anomaly) =>
+    const anomalies = problemsOf({ ...found, strict }).filter((anomaly) =>
       KeptProblem.showsBug(workload, record.history, anomaly)
     )
     const alike = anomalies.filter((anomaly) => anomaly.name === name && isUntested(anomaly) === isUntested(problem))
@@ -83,7 +87,7 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
     )
   })
   const described = (
-    { isMinimal, run, size, tried }: Shrink.Shrunk,
+    { formerNames, isMinimal, run, size, tried }: Shrink.Shrunk,
     fails?: NonNullable<SmallestRun["fails"]>
   ): Smallest => ({
     said: {
@@ -96,7 +100,9 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
       steps: stepsOf(run.options)
     },
     options: run.options,
-    record: run.record
+    record: run.record,
+    strict,
+    formerNames
   })
   let told = options
   const shrunk = yield* Shrink.shrink(runOf(options, record, report), {
@@ -133,15 +139,15 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
  */
 export const reportOfSmallest = (
   plan: TestPlan,
-  { options, record, said }: Smallest
+  { formerNames, options, record, said, strict }: Smallest
 ): { readonly report: TestReport; readonly said: SmallestRun } => {
-  const judged = reportOf({ ...plan, options, limits: null }, record)
+  const judged = reportOf({ ...plan, options, strict, limits: null }, record)
   const sorted = (all: ReadonlyArray<Evidence.Evidence>) =>
     Array.sortWith(all, ({ name }) => name !== said.name, Order.Boolean).map((each) =>
-      each.name === said.name ? Evidence.ofSmallest(each, said, options) : each
+      each.name === said.name ? Evidence.ofSmallest(each, { ...said, formerNames }, options) : each
     )
   const report = { ...judged, anomalies: sorted(judged.anomalies), warnings: sorted(judged.warnings) }
-  const evidence = [...report.anomalies, ...report.warnings].find(({ name }) => name === said.name)
+  const evidence = problemsOf(report).find(({ name }) => name === said.name)
   return { report, said: { ...said, ...(evidence && { evidence }) } }
 }
 

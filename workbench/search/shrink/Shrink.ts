@@ -26,6 +26,8 @@ export interface Shrunk {
   readonly tried: number
   /** Whether nothing more can be removed. False if the time was up. */
   readonly isMinimal: boolean
+  /** For each node that was renamed, its name in the whole run. */
+  readonly formerNames?: ReadonlyMap<NodeId, NodeId> | undefined
 }
 
 /**
@@ -51,7 +53,11 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
     yield* minimize(best().options.interventions ?? [], (interventions) => [{ ...best().options, interventions }])
   }
   const isMinimal = shrunk.isMinimal && !search.isOver()
-  return { run: search.best(), size: search.size(), tried: shrunk.tried + search.tried(), isMinimal }
+  const before = nodesOf(shrunk.run.options)
+  const formerNames = new Map(
+    nodesOf(renamed).flatMap((node, index) => (node === before[index] ? [] : [[node, before[index]!] as const]))
+  )
+  return { run: search.best(), size: search.size(), tried: shrunk.tried + search.tried(), isMinimal, formerNames }
 })
 
 /** The options of a search that follows others, whose runs its progress includes. */

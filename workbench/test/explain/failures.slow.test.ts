@@ -61,7 +61,9 @@ const shown = Effect.fnUntraced(function* (command: string, folder?: string) {
   const { anomalies, smallest, warnings } = reports[0]!
   const evidence = smallest?.evidence ?? anomalies[0]!
   assert.include(stdout, EvidenceText.lines(evidence).join("\n"))
-  const [steps, claims] = [stepsOf(evidence), evidence.explanation!.facts.map(claimOf)]
+  const steps = stepsOf(evidence)
+  // The names of the nodes are the subject of the tests of `findSmallest`.
+  const claims = evidence.explanation!.facts.map(claimOf).filter(({ kind }) => kind !== "renamed")
   return {
     name: evidence.name,
     size: smallest && [smallest.nodes, smallest.operations, smallest.faults],

@@ -17,7 +17,7 @@ const smallestOf = Effect.fnUntraced(function* (program: string, flags: string, 
   const { options } = JSON.parse(
     yield* (yield* FileSystem.FileSystem).readFileString(`${stored}/smallest/results.json`)
   )
-  return { smallest, options, kinds: options.operations.map(({ f }: { f: string }) => f) }
+  return { smallest, options, stored, kinds: options.operations.map(({ f }: { f: string }) => f) }
 })
 
 const registers = "-w lin-kv --node-count 1 --concurrency 4 --rate 100 --time-limit 2 --seed 1"
@@ -38,6 +38,10 @@ layer(NodeServices.layer, { excludeTestServices: true })("the smallest run", (it
       assert.deepInclude(smallest, { nodes: 2, operations: 1, faults: 1 })
       assert.deepStrictEqual(options.nodeNames, ["a", "b"])
       assert.deepStrictEqual(smallest.steps[0], "0.000 s  lose b a 1")
+      assert.include(
+        smallest.evidence.explanation.facts,
+        "The nodes are renamed: a is the whole run's b and b is the whole run's y."
+      )
     })
   )
 
@@ -46,9 +50,11 @@ layer(NodeServices.layer, { excludeTestServices: true })("the smallest run", (it
     { program: "misspells-from", f: "cas" }
   ])("keeps the write that makes the refusal of a $f wrong, if no $f succeeded", ({ f, program }) =>
     Effect.gen(function* () {
-      const { kinds, smallest } = yield* smallestOf(program, registers)
+      const { kinds, smallest, stored } = yield* smallestOf(program, registers)
       assert.deepStrictEqual(kinds, ["write", f])
       assert.strictEqual(smallest.evidence.name, "wrong-refusal")
+      const { stdout } = yield* withoutThreads(stored)(invoke(["replay", `${stored}/smallest`, "--out", stored]))
+      assert.match(stdout, /: invalid/)
     })
   )
 
