@@ -158,16 +158,17 @@ export const client = (port: Port): Layer.Layer<SqlClient.SqlClient> => {
 /** Makes a conflict retryable for the outermost transaction, even if the application has tolerated its first error. */
 const withRetryableConflicts = (sql: SqlClient.SqlClient): SqlClient.SqlClient => {
   const { transactionService, withTransaction } = sql
-  const retryable = <E>(error: E): E | SqlError.SqlError =>
-    SqlError.isSqlError(error) && error.reason.cause instanceof Transaction.Conflict
-      ? toSqlError(new Transaction.Conflict(true))
-      : error
   const outermost: typeof withTransaction = (effect) =>
     Effect.flatMap(Effect.serviceOption(transactionService), (outer) =>
-      Option.isSome(outer) ? withTransaction(effect) : Effect.mapError(withTransaction(effect), retryable)
+      Option.isSome(outer) ? withTransaction(effect) : Effect.mapError(withTransaction(effect), retryableIfConflict)
     )
   return Object.assign(sql, { withTransaction: outermost })
 }
+
+const retryableIfConflict = <E>(error: E): E | SqlError.SqlError =>
+  SqlError.isSqlError(error) && error.reason.cause instanceof Transaction.Conflict
+    ? toSqlError(new Transaction.Conflict(true))
+    : error
 
 /** Effect classifies an error by its `errno`, which `node:sqlite` calls `errcode`. */
 const toSqlError = (cause: unknown): SqlError.SqlError => {
