@@ -9,7 +9,7 @@ type RegisterOperation = ObjectOperation<Input, Output> & { readonly call: Call 
  * - `latest`: the last acknowledged write of another value. A write that ended before the misfit began is preferred.
  * - `order`: why `source` must have come before `latest`, if that is simple. It either ended before `latest` began, or
  *   is a cas that found a value which cannot have been written after `latest`.
- * - `pending`: a write of the same value as `source` that was never acknowledged, and so may have come after `latest`.
+ * - `pending`: a write of the same value as `source` that began after `latest`, and was never acknowledged.
  * - `seen`: the reads that show when a write had taken effect, if its acknowledgement came too late for that or never.
  */
 export interface Writers<Operation> {
@@ -38,7 +38,7 @@ export const of = <Operation extends RegisterOperation>(
   const latest =
     others.findLast((each) => endOf(each) < misfit.began) ?? others.findLast((each) => endOf(each) < endOf(misfit))
   const order = source?.ended && latest && orderOf(source, latest, writes)
-  const pending = writes.findLast((each) => isSource(each) && each.ended === undefined)
+  const pending = writes.findLast((each) => isSource(each) && !each.ended && each.began > (latest?.began ?? -1))
   const isReplaced = source === undefined ? found !== undefined : order !== undefined && pending === undefined
   const isProved = isReplaced && latest !== undefined && endOf(latest) < misfit.began
   return { source, latest, order, pending, seen: isProved ? [] : decidingReads(misfit, operations, pending ?? source) }

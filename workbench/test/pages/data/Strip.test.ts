@@ -49,9 +49,9 @@ describe("the strip of the smallest run", () => {
       steps.forEach((step, index) => assert.deepInclude(strip.rows[index], step))
 
       assert.match(title, /^The smallest run that fails like this has 2 nodes/)
-      assert.deepStrictEqual([headline, strip.lanes], ["One knows. One doesn’t.", ["n0", "n1"]])
-      assert.deepStrictEqual(strip.ending, { value: "0", had: ["n0"], lacked: ["n1"] })
-      assert.include(lines, "n1 → n0 got 1; n0.outbox.n1: [0, 1] → []")
+      assert.deepStrictEqual([headline, strip.lanes], ["One knows. One doesn’t.", ["n0", "n4"]])
+      assert.deepStrictEqual(strip.ending, { value: "0", had: ["n0"], lacked: ["n4"] })
+      assert.include(lines, "n4 → n0 got 1; n0.outbox.n4: [0, 1] → []")
       // This node acknowledges and resends.
       assert.notMatch(advice, /acknowledg|again|resend/)
     })
@@ -108,8 +108,8 @@ describe("the strip of the smallest run", () => {
       const flags = { ...faults, "node-count": "2", "time-limit": "1", operations: script([0, "broadcast", 53]) }
       const { advice, strip } = yield* smallest("3c", fixture("forgets-neighbours"), flags)
       const crash = strip.rows.findIndex(({ event }) => event?.kind === "crash")
-      assert.include(strip.rows[crash - 1]!.holders, "n0")
-      assert.deepStrictEqual(strip.rows[crash]!.down, ["n0"])
+      assert.include(strip.rows[crash - 1]!.holders, "n1")
+      assert.deepStrictEqual(strip.rows[crash]!.down, ["n1"])
       assert.deepStrictEqual([strip.rows.at(-1)!.down, strip.rows.at(-1)!.holders], [[], strip.ending!.had])
       const restart = strip.rows.findIndex(({ event }) => event?.kind === "restart")
       assert.match(advice, new RegExp(`^The restart of step ${restart + 1} erased`))
