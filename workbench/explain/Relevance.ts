@@ -64,8 +64,8 @@ export const overwrite = (run: Run, anomaly: Anomaly, proof: Proof): ((overwrite
 }
 
 /**
- * The writes of a proof to the anomaly's key. Of a lost write's proof, only the lost write counts. If two lists disagree,
- * the proof has their readers, so the elements of those lists stand for the writes.
+ * The writes of a proof to the anomaly's key. Of a lost write's proof, only the lost write counts. If two lists
+ * disagree, the proof has their readers, so the elements of those lists stand for the writes.
  */
 const writesInQuestion = ({ workload }: Run, { finding, name }: Anomaly, proof: Proof): ReadonlyArray<Written> => {
   const { changing, named } = proof

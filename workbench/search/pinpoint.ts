@@ -21,7 +21,7 @@ export interface Found {
   readonly verdict: Rise
   readonly low: Share
   readonly high: Share
-  /** The share at each moment that was tried, in order. A last share of 1 in 1 stands for the run itself, at its end. */
+  /** The share at each moment that was tried, in order. The last share, 1 of 1, stands for the run itself. */
   readonly shares: ReadonlyArray<Share>
   /** Whether more futures were needed when the search ended. */
   readonly isCutOff?: boolean

@@ -1,8 +1,8 @@
 /**
  * The problem that every smaller run must keep. It is usually the main problem of the whole run.
  *
- * "No read operation succeeded" in `lin-kv` is the exception. Once the writes are removed, a correct node refuses every
- * read and every cas too. So such refusals show a bug only if the checker finds one of them wrong.
+ * "No read operation succeeded" is the exception in a workload of registers. Once the writes are removed, a correct
+ * node refuses every read and every cas too. So such refusals show a bug only if the checker finds one of them wrong.
  */
 import { checkStats } from "../../checkers/Composite.ts"
 import { byWeight, isUntested } from "../../checkers/findings/Finding.ts"
@@ -10,7 +10,7 @@ import type { Anomaly } from "../../checkers/Verdict.ts"
 import type { Evidence } from "../../explain/Evidence.ts"
 import { mainProblem, problemsOf, type TestReport } from "../../plan/TestReport.ts"
 import type { History, Operation } from "../../record/History.ts"
-import type { WorkloadName } from "../../workloads/Workloads.ts"
+import { type WorkloadName, workloads } from "../../workloads/Workloads.ts"
 
 /** The problem to shrink a run for. Undefined if no problem of the run shows a bug. */
 export const of = (report: TestReport, history: History): Evidence | undefined => {
@@ -32,7 +32,7 @@ export const showsBug = (workload: WorkloadName, history: History, anomaly: Anom
   checkStats(history.filter((each) => !isRefusal(each))).results.validity === false
 
 const mayRestOnRefusals = (workload: WorkloadName, anomaly: Anomaly): boolean =>
-  workload === "lin-kv" && anomaly.name === "never-succeeded" && !isUntested(anomaly)
+  workloads[workload].functions.includes("cas") && anomaly.name === "never-succeeded" && !isUntested(anomaly)
 
 /** Whether an operation has an error that is the right answer for some content of its key. */
 const isRefusal = ({ error, f }: Operation): boolean => Array.isArray(error) && refusals[f]?.includes(error[0]) === true

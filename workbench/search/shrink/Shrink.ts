@@ -31,8 +31,8 @@ export interface Shrunk {
 }
 
 /**
- * Shrinks a run that has the anomaly `options.name`. The result has no gaps in the names of its nodes, because gaps
- * break a correct node that computes its place in a ring or a tree from its name.
+ * Shrinks a run that has the anomaly `options.name`. The result must fail without gaps in the names of its nodes too,
+ * because gaps break a correct node that computes its place in a ring or a tree from its name.
  */
 export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, options: Options<R>) {
   // A node's name decides its random numbers, so the nodes keep their names until the run is small.
@@ -42,22 +42,21 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
     return shrunk
   }
   const search = yield* startSearch(shrunk.run, countingFrom(shrunk.tried, options))
-  if (!(yield* search.firstOf(underSeeds(renamed, options.isRepeatable ? someSeeds : seedsOfProcesses)))) {
-    const tried = shrunk.tried + search.tried()
+  const failsRenamed = yield* search.firstOf(underSeeds(renamed, options.isRepeatable ? someSeeds : seedsOfProcesses))
+  const tried = shrunk.tried + search.tried()
+  if (!failsRenamed) {
     const again = yield* reduce(whole, countingFrom(tried, options), "last")
     return { ...again, tried: tried + again.tried }
   }
-  if (shrunk.isMinimal && options.isRepeatable) {
-    // The report says that each fault is needed, which must hold under the new names too.
-    const { best, minimize } = search
-    yield* minimize(best().options.interventions ?? [], (interventions) => [{ ...best().options, interventions }])
+  // The gaps are harmless if the run needs its faults to fail. The user may have chosen those faults, by their names.
+  if (shrunk.isMinimal && shrunk.size.faults > 0) {
+    return { ...shrunk, tried }
   }
-  const isMinimal = shrunk.isMinimal && !search.isOver()
   const before = nodesOf(shrunk.run.options)
   const formerNames = new Map(
     nodesOf(renamed).flatMap((node, index) => (node === before[index] ? [] : [[node, before[index]!] as const]))
   )
-  return { run: search.best(), size: search.size(), tried: shrunk.tried + search.tried(), isMinimal, formerNames }
+  return { ...shrunk, run: search.best(), size: search.size(), tried, formerNames }
 })
 
 /** The options of a search that follows others, whose runs its progress includes. */

@@ -114,8 +114,8 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
       is: { facts: ["needed", "absent"], hint: "lost" },
       has: {
         steps: [
-          { src: "n0", dest: "n1", text: "tell 0", notes: [{ kind: "cut" }] },
-          { src: "n1", text: "got 38", changes: [{ node: "n0", name: "outbox.n1", before: "[0, 38]", after: "[]" }] }
+          { src: "n0", dest: "n4", text: "tell 0", notes: [{ kind: "cut" }] },
+          { src: "n4", text: "got 38", changes: [{ node: "n0", name: "outbox.n4", before: "[0, 38]", after: "[]" }] }
         ]
       }
     },

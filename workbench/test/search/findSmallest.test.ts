@@ -31,17 +31,21 @@ layer(NodeServices.layer, { excludeTestServices: true })("the smallest run", (it
     })
   )
 
-  it.effect("loses the same message under the first of the names that the user chose", () =>
+  it.effect("keeps the names of its nodes if it needs a fault, and fails under the first names too", () =>
     Effect.gen(function* () {
       const flags = "3b --nodes a,b,x,y --time-limit 5 --seed 0 --strict --interventions"
       const { options, smallest } = yield* smallestOf("sends-once", flags, "lose y b 3")
       assert.deepInclude(smallest, { nodes: 2, operations: 1, faults: 1 })
-      assert.deepStrictEqual(options.nodeNames, ["a", "b"])
-      assert.deepStrictEqual(smallest.steps[0], "0.000 s  lose b a 1")
-      assert.include(
-        smallest.evidence.explanation.facts,
-        "The nodes are renamed: a is the whole run's b and b is the whole run's y."
-      )
+      assert.deepStrictEqual(options.nodeNames, ["b", "y"])
+      assert.deepStrictEqual(smallest.steps[0], "0.000 s  lose y b 1")
+    })
+  )
+
+  it.effect("takes the first of the user's names if it needs no fault, and says so", () =>
+    Effect.gen(function* () {
+      const { options, smallest } = yield* smallestOf("uses-milliseconds", "2 --nodes a,b,x --time-limit 2 --seed 2")
+      assert.deepStrictEqual(options.nodeNames, ["a"])
+      assert.include(smallest.evidence.explanation.facts, "The nodes are renamed: a is the whole run's x.")
     })
   )
 
