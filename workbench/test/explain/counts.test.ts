@@ -73,6 +73,18 @@ it("a peer's message is no open request if only clients get replies to its type,
   assert.match(message, /It left at least 1 request open, beginning with \S+ from c3\. .* received \S+ from n1/)
 })
 
+it("a silent node is not said to have stopped at a one-way message that it passed on", () => {
+  const { call, explain, send } = script("g-counter")
+  const late = call(0, { type: "read" }, null, { value: 0 }, null, { type: "info" })
+  send("n1", "n0", { type: "news", msg_id: 99 })
+  send("n0", "n1", { type: "news", msg_id: 98 })
+  send("c3", "n0", { type: "read", msg_id: 1 })
+  const last = call(1, { type: "read" }, null, { value: 0 }, null, { type: "info" })
+  const { cause } = explain({ kind: "never-succeeded", f: "read", count: 2 }, [late, last])
+  assert.containSubset(cause, { kind: "silent-node", src: "c3" })
+  assert.notProperty(cause, "next")
+})
+
 it("the change of a long object shows only the fields that differ", () => {
   const before = { incarnation: 51668582419889, version: 1767225600010, total: 0 }
   assert.strictEqual(changeOf("seq-kv", "n0", before, { ...before, total: 4 }).text, "n0: {total: 0 → 4}")
