@@ -10,7 +10,10 @@ export const traceOf = (error: Error): string => {
   if (isV8) {
     return error.stack ?? error.message
   }
-  const frames = Array.from(String(error.stack).matchAll(/^(.*?)@(.+)(:\d+:\d+)$/gm), ([, name, address, position]) => {
+  const all = [...String(error.stack).matchAll(/^(.*?)@(.+)(:\d+:\d+)$/gm)]
+  // Firefox begins with the constructor of a subclass, whereas the other engines begin with its caller.
+  const first = all.findIndex(([, name]) => name === error.constructor.name) + 1
+  const frames = all.slice(first).map(([, name, address, position]) => {
     const file = filesByAddress.get(address!) ?? address!
     // The only other blob is the worker's own script.
     return file.startsWith("blob:") ? [] : `    at ${name || "<anonymous>"} (${file}${position})`

@@ -1,6 +1,7 @@
 /** Runs and judges a scenario as `glomers test` does, with a visitor's program or with our own nodes. */
 import { Duration, Effect, Schema } from "effect"
 import { type Judged, officialTests, type Program, type Test } from "./Answer.ts"
+import { errorsIn } from "./errorsIn.ts"
 import { tasks } from "./tasks.ts"
 import * as ReportPage from "../../data/ReportPage.ts"
 import * as RunData from "../../data/RunData.ts"
@@ -147,7 +148,7 @@ const judgedOf = (
       ({ had }) => new Map(had.map(([node, since]) => [node, since / 1000]))
     ),
     log: Object.entries(record.logs).flatMap(([node, lines]) => lines.slice(0, 20).map((text) => `${node}: ${text}`)),
-    errors: [...new Set(logged.match(/\w*Error: .*(\n +at .*)*/g))],
+    errors: errorsIn(logged),
     mainMicros: Duration.toMillis(plan.options.timeLimit) * 1000
   }
 }

@@ -8,6 +8,7 @@ import type { Evidence } from "../../../explain/Evidence.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
 import { bodyLength } from "../../data/PageData.ts"
 import type { Failed, Judged } from "./Answer.ts"
+import { errorsIn } from "./errorsIn.ts"
 import { tasks } from "./tasks.ts"
 
 export interface Mistake {
@@ -74,6 +75,7 @@ const slipInSyntax = (code: string): Mistake | undefined => {
 /** The protocol's codes of errors. */
 const timeout = 0
 const notSupported = 10
+const crash = 13
 
 /** The fields of an object in JSON. Empty for any other text, such as a body that the page has truncated. */
 const fieldsIn = (text: string): Readonly<Record<string, unknown>> => {
@@ -108,7 +110,7 @@ const isForbiddenAwait = ({ name, parent }: Node): boolean => {
 
 /** An error of the program in a text, with its line. Browsers do not report the line of a syntax error. */
 export const mistakeIn = (text: string, code: string): Mistake | undefined => {
-  const [message] = /\w*Error: .*/.exec(text) ?? []
+  const message = errorsIn(text)[0]?.split("\n")[0]
   const [, at] = /node\.mjs:(\d+):\d+/.exec(text) ?? []
   const line = at === undefined ? lineWith(code, ({ type }) => type.isError) : Number(at)
   return message === undefined ? undefined : { message, ...(line !== undefined && { line }) }
@@ -280,7 +282,8 @@ const refusalIn = (
   if (error === undefined) {
     return undefined
   }
-  const question =
-    error.code === notSupported ? "." : ": node.call throws this error. How could the function go on after it?"
+  // The library itself answers with these codes, for a missing handler and for anything else that a handler throws.
+  const isOwn = error.code === notSupported || error.code === crash
+  const question = isOwn ? "." : ": node.call throws this error. How could the function go on after it?"
   return `Requests fail with “${error.text}”${question}`
 }

@@ -54,6 +54,25 @@ describe("the advice after a run that failed", () => {
       advice: /^The function for “echo” returns no object\. Is “return” missing\?/
     },
     {
+      mistake: "an error whose name does not end in Error",
+      challenge: "1",
+      program: `class Missing extends Error { get name() { return "Missing" } }
+node.on("echo", () => { throw new Missing("no echo") })`,
+      advice: /^(In line \d+: )?Missing: no echo$/
+    },
+    {
+      mistake: "an error without a message",
+      challenge: "1",
+      program: 'node.on("echo", () => { throw new RangeError() })',
+      advice: /^(In line \d+: )?RangeError$/
+    },
+    {
+      mistake: "a thrown text",
+      challenge: "1",
+      program: 'node.on("echo", () => { throw "no echo" })',
+      advice: /^Requests fail with “no echo”\.$/
+    },
+    {
       mistake: "the sender mistaken for the body",
       challenge: "1",
       program: 'node.on("echo", (body) => ({ echo: body.echo }))',

@@ -37,11 +37,18 @@ const echo = 'node.on("echo", (src, body) => ({ echo: body.echo }))'
 
 const typo = /line 4: ReferenceError: .*bdy/
 
+const missing = 'class Missing extends Error { name = "Missing" }'
+
 const mistakes = [
   ["a typo in a handler", nodeWith('node.on("echo", (src, body) => {\n  return { echo: bdy.echo }\n})'), typo],
   ["a typo at the top level", nodeWith(`${echo}\nbdy.echo`), typo],
   ["a typo in a timer", nodeWith(`${echo}\nsetTimeout(() => bdy.echo, 100)`), typo],
   ["a typo in a promise", nodeWith(`${echo}\nPromise.resolve().then(() => bdy.echo)`), typo],
+  [
+    "an error with a name of its own",
+    nodeWith(`${missing}\nnode.on("echo", () => { throw new Missing("no echo") })`),
+    /line 4: Missing: no echo/
+  ],
   ["a syntax error", nodeWith(`// console.log("hello")\nconst = 1\n${echo}`), /line 4: SyntaxError/],
   ["a missing node.run()", nodeWith(echo).replace("node.run()", ""), /node\.run\(\) is missing/]
 ] as const
