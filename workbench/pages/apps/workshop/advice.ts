@@ -120,7 +120,9 @@ export const mistakeIn = (text: string, code: string): Mistake | undefined => {
 export const errorOf = ({ data, errors }: Judged, code: string): Mistake | undefined => {
   const { operations = [] } = Finding.first(data.summary) ?? {}
   const received = new Set(operations.flatMap(({ error }) => error))
-  const error = errors.find((text) => received.has(text.split("\n")[0])) ?? errors[0]
+  // A stack or a program's own kind of error may only have been logged, so it counts only if a client received it.
+  const error =
+    errors.find((text) => received.has(text.split("\n")[0])) ?? errors.find((text) => /^\w*Error: /.test(text))
   return error === undefined ? undefined : mistakeIn(error, code)
 }
 

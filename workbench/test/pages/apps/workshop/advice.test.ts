@@ -73,6 +73,12 @@ node.on("echo", () => { throw new Missing("no echo") })`,
       advice: /^Requests fail with “no echo”\.$/
     },
     {
+      mistake: "a missing handler in a program that logs its stack",
+      challenge: "1",
+      program: "console.error(new Error().stack)",
+      advice: /^Your program has no handler for “echo”/
+    },
+    {
       mistake: "the sender mistaken for the body",
       challenge: "1",
       program: 'node.on("echo", (body) => ({ echo: body.echo }))',
