@@ -179,18 +179,35 @@ export const messages = Effect.fn("StoredRun.messages")(function* ({ folder, nam
 })
 
 /** The races that the nodes' logs report. A log that cannot be read reports none. */
-export const races = Effect.fn("StoredRun.races")(function* ({ folder, names }: StoredRun) {
+export const races = Effect.fn("StoredRun.races")(function* (run: StoredRun) {
+  const ofNodes = yield* Effect.forEach(yield* logFiles(run), ({ file, node }) => {
+    const reports = RaceReports.makeReader()
+    return Effect.map(readLog(file, reports.read), () => reports.races().map((accesses) => ({ node, accesses })))
+  })
+  return ofNodes.flat()
+})
+
+/** The lines that each node logged. A log that cannot be read has none. */
+export const logs = Effect.fn("StoredRun.logs")(function* (run: StoredRun) {
+  const ofNodes = yield* Effect.forEach(yield* logFiles(run), ({ file, node }) => {
+    const lines: Array<string> = []
+    return Effect.as(
+      readLog(file, (line) => void lines.push(line)),
+      [node, lines] as const
+    )
+  })
+  return Object.fromEntries(ofNodes)
+})
+
+const logFiles = Effect.fnUntraced(function* ({ folder, names }: StoredRun) {
   const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
   const logs = path.join(folder, "node-logs")
   const files = names.includes("node-logs") ? yield* Effect.orElseSucceed(fileSystem.readDirectory(logs), () => []) : []
-  const ofNodes = yield* Effect.forEach(files.filter((name) => name.endsWith(".log")).toSorted(), (name) => {
-    const reports = RaceReports.makeReader()
-    return Effect.map(readLog(path.join(logs, name), reports.read), () =>
-      reports.races().map((accesses) => ({ node: path.basename(name, ".log"), accesses }))
-    )
-  })
-  return ofNodes.flat()
+  return files
+    .filter((name) => name.endsWith(".log"))
+    .toSorted()
+    .map((name) => ({ node: path.basename(name, ".log"), file: path.join(logs, name) }))
 })
 
 /** The last lines that a node logged, or none if its log cannot be read. */

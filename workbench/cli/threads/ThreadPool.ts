@@ -5,6 +5,7 @@
 import * as NodeWorker from "@effect/platform-node/NodeWorker"
 import {
   Context,
+  Data,
   Duration,
   Effect,
   Layer,
@@ -37,6 +38,7 @@ import { Failure } from "../../search/TurningPoint.ts"
 import { Seeds } from "../../plan/SeedSet.ts"
 import { Counted } from "../../search/Tally.ts"
 import * as Heap from "../process/Heap.ts"
+import * as StoppedShrinking from "../testing/StoppedShrinking.ts"
 
 /** Starts a thread for each core of this machine, but no more than there are tests to run. */
 export const makeFor = (tests: number) => make(Math.min(navigator.hardwareConcurrency, tests))
@@ -44,7 +46,7 @@ export const makeFor = (tests: number) => make(Math.min(navigator.hardwareConcur
 /** Each call waits for the next free thread, so any number of them may be made at once. */
 export interface ThreadPool {
   readonly size: number
-  /** Runs `TestRun.run` on a thread. */
+  /** Runs `TestRun.run` on a thread. The run keeps its verdict if shrinking blocks the thread or exhausts its memory. */
   readonly run: (
     plan: TestPlan,
     output: Output,
@@ -87,54 +89,62 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
 
   /**
    * Makes a call for a plan. An interruption ends the thread at once, unless the call `cleansUp` at that moment. If the
-   * call `hasManySeeds`, a failure names the seed that the thread was running.
+   * call `hasManySeeds`, a failure names the seed that the thread was running. A lost thread is always ended.
    */
-  const call = <A, E>(
+  const attempt = <A, E>(
     plan: TestPlan,
     make: (client: Thread["client"]) => Effect.Effect<A, E | RpcClientError>,
     { cleansUp = (): boolean => false, hasManySeeds = false } = {}
-  ): Effect.Effect<A, Exclude<E, RpcClientError> | CannotRun | RunFailed> =>
+  ): Effect.Effect<A, Exclude<E, RpcClientError> | ThreadLost> =>
     Effect.gen(function* () {
       const thread = yield* Pool.get(threads)
       const ended = Effect.andThen(thread.terminate, Pool.invalidate(threads, thread))
       const running = (): TestPlan => (hasManySeeds ? withSeed(plan, thread.seed[0]!) : plan)
+      const lost = (error: CannotRun | RunFailed) => new ThreadLost({ error, shrinking: thread.shrinking() })
       const result = Effect.catchIf(make(thread.client), isClientError, (error) =>
-        thread.isOutOfMemory() ? Effect.andThen(ended, Effect.fail(outOfMemory(running(), thread))) : Effect.die(error)
+        thread.isOutOfMemory() ? Effect.fail(lost(outOfMemory(running(), thread))) : Effect.die(error)
       )
-      if (plan.nodes.kind === "process") {
-        return yield* result
-      }
-      const untilEnd = Effect.onInterrupt(result, () => (cleansUp() ? Effect.void : ended))
-      if (plan.nodes.kind === "layer") {
-        return yield* untilEnd
-      }
-      const value = yield* Effect.raceFirst(
-        untilEnd,
-        Effect.mapError(stuck(thread), (failed) => RunFailed.because(running(), failed, true))
+      const { kind } = plan.nodes
+      const untilEnd =
+        kind === "process" ? result : Effect.onInterrupt(result, () => (cleansUp() ? Effect.void : ended))
+      const blocked = Effect.mapError(stuck(thread), (failed) => lost(RunFailed.because(running(), failed, true)))
+      const value = yield* Effect.tapError(kind === "guest" ? Effect.raceFirst(untilEnd, blocked) : untilEnd, (error) =>
+        error instanceof ThreadLost ? ended : Effect.void
       )
-      if (yield* needsReplacing(thread)) {
+      if (kind === "guest" && (yield* needsReplacing(thread))) {
         yield* Pool.invalidate(threads, thread)
       }
       return value
     }).pipe(Effect.scoped)
 
+  /** Like `attempt`, but fails with the reason for which a thread was lost. */
+  const call = <A>(...args: Parameters<typeof attempt<A, CannotRun>>): Effect.Effect<A, CannotRun> =>
+    Effect.catchTag(attempt(...args), "ThreadLost", ({ error }) =>
+      Effect.fail(error instanceof RunFailed ? cannotRun(error.description) : error)
+    )
+
   return {
     size,
     run: (plan, output, progress) =>
-      progress === undefined
-        ? call(plan, ({ run }) => run({ plan, output }))
-        : call(
-            plan,
-            ({ follow }) => resultOf(follow({ plan, output }), isReport, progress),
-            // A run that is being shrunk is stored when it is interrupted.
-            { cleansUp: () => SubscriptionRef.getUnsafe(progress).smallest !== undefined }
-          ),
-    count: (plan, seeds) => orCannotRun(call(plan, ({ count }) => count({ plan, seeds }), { hasManySeeds: true })),
+      attempt(
+        plan,
+        ({ follow, run }) =>
+          progress === undefined ? run({ plan, output }) : resultOf(follow({ plan, output }), isReport, progress),
+        // A run that is being shrunk is stored when it is interrupted.
+        { cleansUp: () => progress !== undefined && SubscriptionRef.getUnsafe(progress).smallest !== undefined }
+      ).pipe(
+        Effect.catchTag("ThreadLost", ({ error, shrinking }) =>
+          shrinking === undefined
+            ? Effect.fail(error)
+            : call(plan, ({ complete }) => complete({ whole: shrinking, remark: StoppedShrinking.remark(plan, error) }))
+        )
+      ),
+    count: (plan, seeds) => call(plan, ({ count }) => count({ plan, seeds }), { hasManySeeds: true }),
     explore: (plan, bounds, progress) =>
-      orCannotRun(call(plan, ({ explore }) => resultOf(explore({ plan, bounds }), isExplored, progress))),
+      call(plan, ({ explore }) => resultOf(explore({ plan, bounds }), isExplored, progress)),
     future: (plan, failure, future) =>
-      orCannotRun(call(plan, (client) => client.future({ plan, failure, ...(future && { future }) }))),
-    silence: (plan) => orCannotRun(call(plan, ({ silence }) => silence({ plan }))),
+      call(plan, (client) => client.future({ plan, failure, ...(future && { future }) })),
+    silence: (plan) => call(plan, ({ silence }) => silence({ plan })),
     page: (folder, name) =>
       Effect.flatMap(Pool.get(threads), ({ client, isOutOfMemory }) =>
         Effect.catchIf(client.page({ folder, name }), isClientError, (error) =>
@@ -143,6 +153,12 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
       ).pipe(Effect.scoped)
   }
 })
+
+/** A thread was ended because it was blocked or out of memory. `shrinking` is the run that it was shrinking, if any. */
+class ThreadLost extends Data.TaggedError("ThreadLost")<{
+  readonly error: CannotRun | RunFailed
+  readonly shrinking: StoppedShrinking.WholeRun | undefined
+}> {}
 
 /** Blames the node that was computing when the heap ran out, or else the size of the run. */
 const outOfMemory = (plan: TestPlan, thread: Pick<Watched, "watched">): CannotRun | RunFailed =>
@@ -153,9 +169,6 @@ const isClientError = Predicate.isTagged("RpcClientError") as (error: unknown) =
 const isReport = (next: Progress | TestReport): next is TestReport => "valid" in next
 
 const isExplored = (next: number | Explored): next is Explored => Predicate.isObject(next)
-
-const orCannotRun = <A>(run: Effect.Effect<A, CannotRun | RunFailed>): Effect.Effect<A, CannotRun> =>
-  Effect.catchTag(run, "RunFailed", ({ description }) => cannotRun(description))
 
 /** The result of a call, which is the last element of its stream. Earlier elements report progress. */
 const resultOf = <P, A extends object, E>(
@@ -274,6 +287,12 @@ export const shareSeed = (seed: number): void => {
   shared[0] = seed
 }
 
+/** On a thread of a pool: shares the run that it shrinks. Unlike progress, this is sent before the call returns. */
+export const shareShrinking = (whole: StoppedShrinking.WholeRun | undefined): void => {
+  const port: WorkerThreads.MessagePort = WorkerThreads.workerData.shrinking
+  port.postMessage(whole, [])
+}
+
 const newCounts = (): Int32Array<SharedArrayBuffer> => new Int32Array(new SharedArrayBuffer(1024))
 
 interface Watched {
@@ -289,8 +308,12 @@ const start = Effect.gen(function* () {
   const seed = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT))
   const workers: Array<WorkerThreads.Worker> = []
   let ranOutOfMemory = false
+  let shared: WorkerThreads.MessagePort | undefined
   const spawn = () => {
-    const worker = startThread({ argv: ["thread"], workerData: { watched: watched.buffer, seed } })
+    const { port1, port2 } = new WorkerThreads.MessageChannel()
+    shared = port1
+    const workerData = { watched: watched.buffer, seed, shrinking: port2 }
+    const worker = startThread({ argv: ["thread"], workerData, transferList: [port2] })
     worker.on("error", (error) => {
       ranOutOfMemory = isOutOfMemory(error)
     })
@@ -308,8 +331,18 @@ const start = Effect.gen(function* () {
   const terminate = Effect.promise(() => Promise.all(workers.map((worker) => worker.terminate())))
 
   const usage = usageOf(() => workers[0]!)
-  return { client, terminate, watched, seed, usage, isOutOfMemory: () => ranOutOfMemory }
+  const shrinking = () => lastMessage(shared!) as StoppedShrinking.WholeRun | undefined
+  return { client, terminate, watched, seed, shrinking, usage, isOutOfMemory: () => ranOutOfMemory }
 })
+
+/** Takes all messages that wait at a port, and returns the last one. */
+const lastMessage = (port: WorkerThreads.MessagePort): unknown => {
+  let last: unknown
+  for (let next; (next = WorkerThreads.receiveMessageOnPort(port)) !== undefined;) {
+    last = next.message
+  }
+  return last
+}
 
 const isOutOfMemory = (error: NodeJS.ErrnoException): boolean => error.code === "ERR_WORKER_OUT_OF_MEMORY"
 
@@ -388,6 +421,13 @@ export const Run = Rpc.make("run", { ...runCall, success: Line })
 /** Runs one test and streams its progress; the report is the last element. */
 const Follow = Rpc.make("follow", { ...runCall, success: Schema.Union([Progress, Line]), stream: true })
 
+/** Runs `TestRun.complete`. */
+const Complete = Rpc.make("complete", {
+  ...failing,
+  payload: { whole: StoppedShrinking.WholeRun, remark: Schema.String },
+  success: Line
+})
+
 const Count = Rpc.make("count", { ...failing, payload: { plan: TestPlan, seeds: Seeds }, success: Counted })
 
 /** Explores a plan and streams the number of orders tried; the result is the last element. */
@@ -416,4 +456,14 @@ const Page = Rpc.make("page", {
 const HasLeaked = Rpc.make("hasLeaked", { success: Schema.Boolean })
 
 /** The calls that a worker thread answers, one at a time. */
-export class TestRpcs extends RpcGroup.make(Run, Follow, Count, Explore, TryFuture, Silence, Page, HasLeaked) {}
+export class TestRpcs extends RpcGroup.make(
+  Run,
+  Follow,
+  Complete,
+  Count,
+  Explore,
+  TryFuture,
+  Silence,
+  Page,
+  HasLeaked
+) {}

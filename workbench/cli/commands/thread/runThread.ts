@@ -14,11 +14,13 @@ import * as RunPage from "../../inspecting/RunPage.ts"
 import * as TestRun from "../../testing/TestRun.ts"
 import { withPrograms } from "../../testing/withPrograms.ts"
 import { countSeeds } from "../../../search/Tally.ts"
-import { ownCounts, shareSeed, TestRpcs } from "../../threads/ThreadPool.ts"
+import { OnShrinking } from "../../testing/StoppedShrinking.ts"
+import { ownCounts, shareSeed, shareShrinking, TestRpcs } from "../../threads/ThreadPool.ts"
 
 const handlers = TestRpcs.toLayer({
   run: ({ output, plan }) => TestRun.run(plan, output),
   follow: ({ output, plan }) => following(notStarted, (progress) => TestRun.run(plan, output, progress)),
+  complete: ({ remark, whole }) => TestRun.complete(whole, remark),
   count: ({ plan, seeds }) => withPrograms({})(countSeeds(plan, seeds, shareSeed)),
   future: ({ failure, future, plan }) => withPrograms({})(tryFuture(plan, failure, future)),
   silence: ({ plan }) => withPrograms({})(silenceOf(plan)),
@@ -53,5 +55,6 @@ export const runThread = Effect.fn("runThread")(
   },
   Effect.scoped,
   Effect.provide([handlers, NodeWorkerRunner.layer]),
+  Effect.provideService(OnShrinking, shareShrinking),
   Effect.catchTag("WorkerError", () => cannotRun("thread is an internal command, used by test --seeds"))
 )

@@ -7,8 +7,30 @@ import type { LiveTest } from "../../../../pages/data/ServerApi.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import * as Process from "../../../support/cli/Process.ts"
+import { drawingNode, remarkOn, smallHeap } from "../../../support/cli/stoppedShrinking.ts"
 
 const services = Layer.mergeAll(Bundle.layer, NodeServices.layer, FetchHttpClient.layer)
+
+/** Serves a store, runs the program of one of its runs with these arguments, and returns the test once it has ended. */
+const testAgain = Effect.fnUntraced(function* (store, programOf, args, env = {}) {
+  const server = yield* Process.start(["serve", store, "--port", "0"], { env })
+  const url = (yield* server.line).split(" ")[0]!
+  const client = yield* HttpClient.HttpClient
+  yield* HttpClientRequest.post(`${url}/api/tests`).pipe(
+    HttpClientRequest.bodyJsonUnsafe({ arguments: args, programOf }),
+    client.execute,
+    Effect.flatMap(HttpClientResponse.filterStatusOk)
+  )
+  const ended = yield* client.get(`${url}/api/tests`).pipe(
+    HttpClientResponse.stream,
+    Stream.decodeText(),
+    Stream.pipeThroughChannel(Sse.decodeDataSchema(Schema.Array(Schema.Any))),
+    Stream.map(({ data: [test] }): LiveTest => test),
+    Stream.filter(({ state }) => state !== "waiting" && state !== "running"),
+    Stream.runHead
+  )
+  return Option.getOrThrow(ended)
+})
 
 it.live("glomers serve starts the program of a stored run again", () =>
   Effect.gen(function* () {
@@ -18,24 +40,23 @@ it.live("glomers serve starts the program of a stored run again", () =>
     yield* Process.run(["test", "1", ...flags, "--out", store, "--bin", executable, "--", "node", "1"])
     const [run] = yield* Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readDirectory(`${store}/echo`))
 
-    const server = yield* Process.start(["serve", store, "--port", "0"])
-    const url = (yield* server.line).split(" ")[0]!
-    const client = yield* HttpClient.HttpClient
-    yield* HttpClientRequest.post(`${url}/api/tests`).pipe(
-      HttpClientRequest.bodyJsonUnsafe({ arguments: ["1", ...flags, "--seed", "7"], programOf: `echo/${run}` }),
-      client.execute,
-      Effect.flatMap(HttpClientResponse.filterStatusOk)
-    )
-    const ended = yield* client.get(`${url}/api/tests`).pipe(
-      HttpClientResponse.stream,
-      Stream.decodeText(),
-      Stream.pipeThroughChannel(Sse.decodeDataSchema(Schema.Array(Schema.Any))),
-      Stream.map(({ data: [test] }): LiveTest => test),
-      Stream.filter(({ state }) => state !== "waiting" && state !== "running"),
-      Stream.runHead
-    )
-    const { command, run: stored, state } = Option.getOrThrow(ended)
+    const { command, run: stored, state } = yield* testAgain(store, `echo/${run}`, ["1", ...flags, "--seed", "7"])
     assert.deepStrictEqual([state, stored?.verdict], ["ended", "valid"])
     assert.strictEqual(command, `glomers test 1 ${flags.join(" ")} --seed 7 --bin ${executable} -- node 1`)
+  }).pipe(Effect.scoped, Effect.provide(services))
+)
+
+it.live("a test of glomers serve keeps its verdict if its node exhausts the memory in a smaller test", () =>
+  Effect.gen(function* () {
+    const fileSystem = yield* FileSystem.FileSystem
+    const store = yield* temporaryDirectory
+    const flags = ["3b", "--time-limit", "2"]
+    const program = ["--simulated", "--bin", drawingNode, "--", "arrays"]
+    yield* Process.run(["test", ...flags, "--no-shrink", "--out", store, ...program])
+    const [run] = yield* fileSystem.readDirectory(`${store}/broadcast`)
+
+    const { run: stored, state } = yield* testAgain(store, `broadcast/${run}`, flags, smallHeap)
+    assert.deepStrictEqual([state, stored?.verdict], ["ended", "invalid"])
+    assert.include(yield* fileSystem.readFileString(`${store}/latest/results.json`), remarkOn("ran out of memory"))
   }).pipe(Effect.scoped, Effect.provide(services))
 )
