@@ -195,3 +195,78 @@ describe("an overwrite", () => {
     assert.strictEqual(explain(finding, [read]).cause?.kind, cause)
   })
 })
+
+/** n0 acknowledges the record 6 of log 8 at offset 5, which a poll lacks. Meanwhile, `during` accesses the store. */
+const lostRecord = (during) => {
+  const { call, explain, store } = script("kafka")
+  const request = { type: "send", key: "8", msg: 6 }
+  const sent = call(0, request, [["send", "8", 6]], { offset: 5 }, [["send", "8", [5, 6]]], {}, () => during(store))
+  const msgs = { 8: [[6, 7]] }
+  const poll = call(1, { type: "poll", offsets: { 8: 5 } }, [["poll"]], { msgs }, [["poll", msgs]])
+  return explain({ kind: "lost-record", key: "8", value: 6, entry: poll.index }, [sent, poll])
+}
+
+/** The ways in which a node may store the pairs `[offset, message]` of a log. */
+const logs = Object.entries({
+  "a plain list": (pairs) => pairs.map(([, msg]) => msg),
+  pairs: (pairs) => pairs,
+  "pairs that begin with the message": (pairs) => pairs.map((pair) => pair.toReversed()),
+  records: (pairs) => pairs.map(([offset, msg]) => ({ offset, msg })),
+  "a map by offset": (pairs) => Object.fromEntries(pairs),
+  "a map by message": (pairs) => Object.fromEntries(pairs.map((pair) => pair.toReversed())),
+  "JSON text": (pairs) => JSON.stringify(pairs),
+  "a field of pairs": (pairs) => ({ msgs: pairs }),
+  "a version and pairs": (pairs) => [pairs.length, pairs]
+})
+
+describe("an overwrite of a log", () => {
+  const [first, lost, next, last] = [4, 5, 6, 7].map((offset) => [offset, offset + 1])
+
+  it.each(logs)("is the cause if it removed a record from %s, although it adds an equal offset", (_name, log) => {
+    const { cause } = lostRecord((store) => race(store, "log_8", [[first], [first, lost], [first, next]].map(log)))
+    assert.strictEqual(cause?.kind, "blind-write")
+  })
+
+  it.each(logs)("is the cause if it removed a record from %s, although an equal offset follows", (_name, log) => {
+    const { cause } = lostRecord((store) => {
+      race(store, "log_8", [[first], [first, lost], [first, last]].map(log))
+      store.read("n0", "log_8", log([first, last]))
+      store.write("n0", "log_8", log([first, last, next]))
+    })
+    assert.strictEqual(cause?.kind, "blind-write")
+  })
+
+  it.each(logs)("is only observed if it kept the lost record in %s, and removed another", (_name, log) => {
+    const values = [[lost], [lost, last], [lost, [8, 9]]]
+    const { cause, explanation } = lostRecord((store) => race(store, "log_8", values.map(log)))
+    assert.isUndefined(cause)
+    assert.include(explanation.facts.join(), "does not show that the failure depends on this")
+  })
+
+  it.each(logs)("is only observed if a later write brought the record back into %s", (_name, log) => {
+    const { cause, explanation } = lostRecord((store) => {
+      race(store, "log_8", [[first], [first, lost], [first, last]].map(log))
+      store.read("n0", "log_8", log([first, last]))
+      store.write("n0", "log_8", log([first, lost, last]))
+    })
+    assert.isUndefined(cause)
+    assert.include(explanation.facts.join(), "does not show that the failure depends on this")
+  })
+})
+
+describe("an overwrite of a set", () => {
+  it.each([
+    { form: "a list", set: (values) => values },
+    { form: "the keys of an object", set: (values) => Object.fromEntries(values.map((value) => [value, true])) }
+  ])("is the cause only if it removed the lost value from $form", ({ set }) => {
+    const causeOf = (...values) => {
+      const { call, explain, store } = script("broadcast")
+      const sent = call(0, { type: "broadcast", message: 7 }, 7, {}, 7, {}, () => race(store, "all", values.map(set)))
+      const read = call(1, { type: "read" }, null, { messages: [1] }, [1], { final: true })
+      const facts = { node: "n1", value: 7, known: sent.index, began: read.index - 1, alike: undefined }
+      return explain({ kind: "lost", wasAcknowledged: true, ...facts }, [sent, read]).cause?.kind
+    }
+    assert.strictEqual(causeOf([1], [1, 7], [1, 8]), "blind-write")
+    assert.isUndefined(causeOf([1, 7], [1, 7, 9], [1, 7, 8]))
+  })
+})
