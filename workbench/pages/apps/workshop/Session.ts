@@ -11,7 +11,7 @@ import { notStarted, type Progress } from "../../../run/TestProgram.ts"
 import type { Conclusion } from "../../data/Conclusion.ts"
 import * as Moment from "../../data/Moment.ts"
 import { isCalm } from "../../views/Player.tsx"
-import { errorOf, mistakeIn, slipIn } from "./advice.ts"
+import { errorOf, errorOfFailed, slipIn } from "./advice.ts"
 import type { Answer, Judged, Test } from "./Answer.ts"
 import * as Editor from "./Editor.ts"
 import * as Runner from "./Runner.ts"
@@ -277,7 +277,7 @@ const receive = (answer: Answer, from?: number): void => {
   } else if (answer.kind === "failed") {
     const { log, node, problem } = answer
     const slip = isScript ? slipIn(answer, editor.text()) : undefined
-    const mistake = slip ?? (isScript ? mistakeIn([problem, ...log].join("\n"), editor.text()) : undefined)
+    const mistake = slip ?? (isScript ? errorOfFailed(answer, editor.text()) : undefined)
     editor.mark(mistake)
     const said =
       slip?.message ?? problem.replace(/^ended: /, "").replace(/, expected it to run until the test is over$/, "")

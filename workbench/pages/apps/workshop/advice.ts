@@ -8,6 +8,7 @@ import type { Evidence } from "../../../explain/Evidence.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
 import { bodyLength } from "../../data/PageData.ts"
 import type { Failed, Judged } from "./Answer.ts"
+import { isFromCall, withoutCaughtCalls } from "./callErrors.ts"
 import { errorsIn } from "./errorsIn.ts"
 import { tasks } from "./tasks.ts"
 
@@ -108,8 +109,12 @@ const isForbiddenAwait = ({ name, parent }: Node): boolean => {
   return around !== null && around.getChild("async") === null
 }
 
+/** The error that stopped a program. */
+export const errorOfFailed = (failed: Pick<Failed, "log" | "problem">, code: string): Mistake | undefined =>
+  mistakeIn(`${failed.problem}\n${withoutCaughtCalls(failed)}`, code)
+
 /** An error of the program in a text, with its line. Browsers do not report the line of a syntax error. */
-export const mistakeIn = (text: string, code: string): Mistake | undefined => {
+const mistakeIn = (text: string, code: string): Mistake | undefined => {
   const message = errorsIn(text)[0]?.split("\n")[0]
   const [, at] = /node\.mjs:(\d+):\d+/.exec(text) ?? []
   const line = at === undefined ? lineWith(code, ({ type }) => type.isError) : Number(at)
@@ -120,9 +125,11 @@ export const mistakeIn = (text: string, code: string): Mistake | undefined => {
 export const errorOf = ({ data, errors }: Judged, code: string): Mistake | undefined => {
   const { operations = [] } = Finding.first(data.summary) ?? {}
   const received = new Set(operations.flatMap(({ error }) => error))
+  const isCaught = isFromCall(data)
   // A stack or a program's own kind of error may only have been logged, so it counts only if a client received it.
   const error =
-    errors.find((text) => received.has(text.split("\n")[0])) ?? errors.find((text) => /^\w*Error: /.test(text))
+    errors.find((text) => received.has(text.split("\n")[0])) ??
+    errors.find((text) => /^\w*Error: /.test(text) && !isCaught(text))
   return error === undefined ? undefined : mistakeIn(error, code)
 }
 

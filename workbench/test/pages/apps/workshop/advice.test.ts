@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import * as NodeRun from "../../../../pages/apps/workshop/NodeRun.ts"
-import { adviceOn, slipIn } from "../../../../pages/apps/workshop/advice.ts"
+import { adviceOn, errorOf, errorOfFailed, slipIn } from "../../../../pages/apps/workshop/advice.ts"
 
 const library = readFileSync(
   join(import.meta.dirname, "../../../../cli/commands/init/templates/js/maelstrom.mjs"),
@@ -16,6 +16,12 @@ const test = (challenge: string, handlers: string, faults = {}) => {
   const files = { "node.mjs": code, "maelstrom.mjs": library }
   const flags = { strict: "true", "time-limit": "1", ...faults }
   return { code, run: NodeRun.run({ challenge, flags }, { files }) }
+}
+
+/** Like `test`, for a whole program, whose stack traces have its lines as in the page. */
+const testOf = (challenge, code) => {
+  const files = { "node.mjs": `${code}\n//# sourceURL=node.mjs`, "maelstrom.mjs": library }
+  return NodeRun.run({ challenge, flags: { "time-limit": "3" } }, { files })
 }
 
 const broadcast = (send: string) => `
@@ -316,6 +322,83 @@ node.on("topology", (src, { topology }) => neighbours = topology[node.id])`,
       const slip = slipIn({ ...failed, problem: failed.text }, code)
       assert.match(slip?.message ?? failed.text, advice)
       assert.strictEqual(slip?.line, line)
+    })
+  )
+})
+
+/** The ways in which a program may log an error that it has caught. */
+const loggings = [
+  "console.error(error)",
+  "console.error(error.stack)",
+  'console.error("failed:", error)',
+  'console.error("Error:", error)',
+  "console.error(`${error} in ${node.id}`)",
+  'console.error("Error: " + error.message)'
+]
+
+/** A node of challenge 4 that loses additions. It runs `step` in line 5, and `logging` if that throws. */
+const catching = (step, logging, more = "") => `import { Node } from "./maelstrom.mjs"
+const node = new Node()
+node.on("read", () => ({ value: 0 }))
+node.on("add", async () => {
+  try { ${step} } catch (error) { ${logging} }
+})
+${more}
+node.run()`
+
+const refused = 'await node.call("seq-kv", { type: "read", key: "sum" })'
+
+describe("an error of node.call that the program has caught and logged", () => {
+  const calls = [
+    refused,
+    'await node.call("seq-kv", { type: "read", key: "sum" }, 0)',
+    `await node.call("seq-kv", { type: "write", key: "sum", value: "${"long ".repeat(100)}" }); ` +
+      'await node.call("seq-kv", { type: "cas", key: "sum", from: 1, to: 2 })'
+  ]
+
+  it.effect.each(loggings)("changes no advice and marks no line: %s", (logging) =>
+    Effect.forEach(calls, (call) =>
+      Effect.gen(function* () {
+        const [code, silent] = [catching(call, logging), catching(call, "")]
+        const run = yield* testOf("4", code)
+        assert.isNotEmpty(run.errors)
+        assert.strictEqual(adviceOn("4", run, code), adviceOn("4", yield* testOf("4", silent), silent))
+        assert.isUndefined(errorOf(run, code))
+      })
+    )
+  )
+
+  it.effect.each(loggings)("does not hide a typo that is logged in the same way: %s", (logging) =>
+    Effect.gen(function* () {
+      const code = catching(`if (node.hasAdded) nod.id; node.hasAdded = true; ${refused}`, logging)
+      const run = yield* testOf("4", code)
+      assert.match(adviceOn("4", run, code), /nod is not defined/)
+      assert.strictEqual(errorOf(run, code).line, /\$|\+/.test(logging) ? undefined : 5)
+    })
+  )
+
+  it.effect("does not hide the error of the program's own function named call", () =>
+    Effect.gen(function* () {
+      const code = catching("call()", loggings[0], 'function call() { throw new Error("no total") }')
+      assert.strictEqual(adviceOn("4", yield* testOf("4", code), code), "In line 7: Error: no total")
+    })
+  )
+
+  it.effect.each([
+    { end: "a typo", more: "setTimeout(() => nod.id, 2000)", line: 7 },
+    { end: "an error of its own", more: 'setTimeout(() => { throw new Error("no") }, 2000)', line: 7 },
+    { end: "an exit", more: "setTimeout(() => process.exit(1), 2000)", line: undefined },
+    {
+      end: "a call that nothing catches",
+      more: `node.run(); await new Promise((done) => setTimeout(done, 2000)); ${refused}`,
+      line: 7
+    }
+  ])("is not marked if $end stops the program later", ({ line, more }) =>
+    Effect.gen(function* () {
+      const code = catching(refused, loggings[0], more)
+      const { log, text } = yield* Effect.flip(testOf("4", code))
+      assert.include(log.join("\n"), "node.mjs:5:")
+      assert.strictEqual(errorOfFailed({ log, problem: text }, code)?.line, line)
     })
   )
 })

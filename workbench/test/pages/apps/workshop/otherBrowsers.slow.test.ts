@@ -39,11 +39,25 @@ const typo = /line 4: ReferenceError: .*bdy/
 
 const missing = 'class Missing extends Error { name = "Missing" }'
 
+const refusedCall = 'node.call("lin-kv", { type: "read", key: "none" })'
+
+const loggedCall = `${refusedCall}.catch(console.error)`
+
 const mistakes = [
   ["a typo in a handler", nodeWith('node.on("echo", (src, body) => {\n  return { echo: bdy.echo }\n})'), typo],
   ["a typo at the top level", nodeWith(`${echo}\nbdy.echo`), typo],
   ["a typo in a timer", nodeWith(`${echo}\nsetTimeout(() => bdy.echo, 100)`), typo],
   ["a typo in a promise", nodeWith(`${echo}\nPromise.resolve().then(() => bdy.echo)`), typo],
+  [
+    "a typo in a timer after a logged error of node.call",
+    nodeWith(`${echo}\nsetTimeout(() => bdy.echo, 2000)\nsetTimeout(() => { ${loggedCall} }, 1000)`),
+    typo
+  ],
+  [
+    "an error of node.call that nothing catches",
+    nodeWith(`${echo}\nsetTimeout(() => { ${refusedCall} }, 1000)`),
+    /line 4: Error: key does not exist\. Nothing catches/
+  ],
   [
     "an error with a name of its own",
     nodeWith(`${missing}\nnode.on("echo", () => { throw new Missing("no echo") })`),
@@ -63,6 +77,16 @@ for (const { isMissing, name, open } of [firefox, webKit]) {
 
       it.effect.each(mistakes)("explains %s", ([, program, advice]) =>
         Effect.map(run("1", program), (reason) => assert.match(reason, advice))
+      )
+
+      it.effect("does not blame an error of node.call that the program has caught and logged", () =>
+        Effect.gen(function* () {
+          yield* run("4", nodeOf("shared-total").replace("catch {", "catch (error) {\n    console.error(error)"))
+          assert.include(
+            yield* textOf(".reason .question"),
+            "What keeps two writes from building on the same old value?"
+          )
+        })
       )
 
       it.effect("marks the line that sent the message of a step", () =>
