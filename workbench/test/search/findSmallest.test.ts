@@ -1,17 +1,23 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem } from "effect"
+import { Context, Effect, FileSystem, SubscriptionRef } from "effect"
 import { nodesOf } from "../../run/TestOptions.ts"
+import { notStarted } from "../../run/TestProgram.ts"
+import { CpuTime } from "../../world/time/CpuTime.ts"
 import { invoke } from "../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../support/cli/Printed.ts"
 import { withoutThreads } from "../support/cli/withoutThreads.ts"
 import { programNamed } from "../support/nodes/programs.ts"
 
+/** Receives the progress of a test, if a test provides it. */
+const Watched = Context.Reference("workbench/test/search/Watched", { defaultValue: () => undefined })
+
 /** Tests a program, and returns the description of its smallest run with the options of that run. */
 const smallestOf = Effect.fnUntraced(function* (program: string, flags: string, ...more: ReadonlyArray<string>) {
   const out = yield* temporaryDirectory
   const own = ["--bin", programNamed(program), "--simulated", "--json", "--out", out]
-  const { code, stderr, stdout } = yield* withoutThreads(out)(invoke(["test", ...flags.split(" "), ...more, ...own]))
+  const test = invoke(["test", ...flags.split(" "), ...more, ...own])
+  const { code, stderr, stdout } = yield* withoutThreads(out, yield* Watched)(test)
   assert.strictEqual(code, 1, stderr)
   const { smallest, stored } = JSON.parse(stdout)
   const { options } = JSON.parse(
@@ -41,6 +47,21 @@ layer(NodeServices.layer, { excludeTestServices: true })("the smallest run", (it
     })
   )
 
+  it.effect("takes the first names if its time was up, because it may not need the faults that it still has", () =>
+    Effect.gen(function* () {
+      const progress = yield* SubscriptionRef.make(notStarted)
+      // The time is up once two nodes are left.
+      const cpuMillis = () => (SubscriptionRef.getUnsafe(progress).smallest?.nodes === 2 ? 60_000 : 0)
+      const flags = "3b --nodes a,b,x,y --time-limit 5 --seed 0 --strict --interventions"
+      const { options, smallest } = yield* smallestOf("sends-once", flags, "lose y b 3").pipe(
+        Effect.provideService(Watched, progress),
+        Effect.provideService(CpuTime, cpuMillis)
+      )
+      assert.deepInclude(smallest, { nodes: 2, faults: 1, isMinimal: false })
+      assert.deepStrictEqual(options.nodeNames, ["a", "b"])
+    })
+  )
+
   it.effect("takes the first of the user's names if it needs no fault, and says so", () =>
     Effect.gen(function* () {
       const { options, smallest } = yield* smallestOf("uses-milliseconds", "2 --nodes a,b,x --time-limit 2 --seed 2")
@@ -59,6 +80,14 @@ layer(NodeServices.layer, { excludeTestServices: true })("the smallest run", (it
       assert.strictEqual(smallest.evidence.name, "wrong-refusal")
       const { stdout } = yield* withoutThreads(stored)(invoke(["replay", `${stored}/smallest`, "--out", stored]))
       assert.match(stdout, /: invalid/)
+    })
+  )
+
+  it.effect("keeps the write before a read that failed, and not a read that rightly finds no key", () =>
+    Effect.gen(function* () {
+      const { kinds, smallest } = yield* smallestOf("fails-to-read-values", registers)
+      assert.deepStrictEqual(kinds, ["write", "read"])
+      assert.strictEqual(smallest.evidence.name, "never-succeeded")
     })
   )
 

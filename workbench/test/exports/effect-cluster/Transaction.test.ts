@@ -80,6 +80,21 @@ const run = <A, E>(program: (sql: SqlClient.SqlClient) => Effect.Effect<A, E, Sc
     Effect.flatMap(withTables, program)
   ).pipe(Effect.flatMap(({ exit }) => exit))
 
+/** Like `run`, but after a second, a runner inserts a row of the owner 1. */
+const withOtherWriter = Effect.fnUntraced(function* (program) {
+  const clients: Array<SqlClient.SqlClient> = []
+  const layer = Layer.effectDiscard(Effect.map(withTables, (sql) => clients.push(sql)))
+  const finished = yield* Application.run(layer, options, { seed: "1" }, () =>
+    Effect.gen(function* () {
+      const sql = yield* SqlClient.SqlClient
+      const other = clients.find((each) => each !== sql)!
+      yield* Effect.forkScoped(Effect.delay(insert(other, 1, 0), "1 second"))
+      return yield* program(sql)
+    })
+  )
+  return yield* finished.exit
+})
+
 describe("a transaction in the database of it.runners", () => {
   it.live.prop(
     "stores all of its rows or none, as its result says, and leaves every runner able to query",
@@ -181,19 +196,47 @@ describe("a transaction in the database of it.runners", () => {
     "fails as a whole with a retryable error after a conflict, even if a part of it is %s",
     (name) =>
       Effect.gen(function* () {
-        const clients: Array<SqlClient.SqlClient> = []
-        const layer = Layer.effectDiscard(Effect.map(withTables, (sql) => clients.push(sql)))
-        const finished = yield* Application.run(layer, options, { seed: "1" }, () =>
-          Effect.gen(function* () {
-            const sql = yield* SqlClient.SqlClient
-            const other = clients.find((each) => each !== sql)!
-            yield* Effect.forkScoped(Effect.delay(insert(other, 1, 0), "1 second"))
-            const transaction = Effect.all([insert(sql, 0, 0), sequels.longWait(), sequels[name](sql)])
-            return yield* Effect.flip(sql.withTransaction(transaction))
-          })
+        const error = yield* withOtherWriter((sql) =>
+          Effect.flip(sql.withTransaction(Effect.all([insert(sql, 0, 0), sequels.longWait(), sequels[name](sql)])))
         )
-        assert.isTrue((yield* finished.exit).isRetryable)
+        assert.isTrue(error.isRetryable)
       })
+  )
+
+  it.live("gives only the first statement after a conflict a retryable error", () =>
+    Effect.gen(function* () {
+      const errors = []
+      yield* withOtherWriter((sql) => {
+        const failing = Effect.map(Effect.flip(sql`SELECT 1`), (error) => errors.push(error))
+        return Effect.flip(sql.withTransaction(Effect.all([insert(sql, 0, 0), sequels.longWait(), failing, failing])))
+      })
+      assert.deepStrictEqual(
+        errors.map(({ isRetryable, reason }) => [reason._tag, isRetryable]),
+        [
+          ["LockTimeoutError", true],
+          ["UnknownError", false]
+        ]
+      )
+    })
+  )
+
+  it.live.each([
+    { idle: "4900 millis", owners: [0, 1] },
+    { idle: "5100 millis", owners: [1] }
+  ])("keeps its lock for 5 s, so after $idle the rows have the owners $owners", ({ idle, owners }) =>
+    Effect.gen(function* () {
+      const rows = yield* withOtherWriter(
+        Effect.fnUntraced(function* (sql) {
+          yield* Effect.ignore(sql.withTransaction(Effect.andThen(insert(sql, 0, 0), Effect.sleep(idle))))
+          yield* Effect.sleep("1 second")
+          return yield* sql`SELECT owner FROM rows ORDER BY number`
+        })
+      )
+      assert.deepStrictEqual(
+        rows.map(({ owner }) => owner),
+        owners
+      )
+    })
   )
 
   const [insertLine, insertRow] = ["INSERT INTO lines VALUES (1)", "INSERT OR ROLLBACK INTO rows (number) VALUES (1)"]
