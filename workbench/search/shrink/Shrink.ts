@@ -48,7 +48,8 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
     const again = yield* reduce(whole, countingFrom(tried, options), "last")
     return { ...again, tried: tried + again.tried }
   }
-  // The gaps are harmless if the run needs its faults to fail. The user may have chosen those faults, by their names.
+  // A run that needs its faults keeps its names, because the user may have chosen those faults by name. Its gaps can
+  // still break a ring that would repair a fault, so this run may fail even after the bug is fixed.
   if (shrunk.isMinimal && shrunk.size.faults > 0) {
     return { ...shrunk, tried }
   }

@@ -28,7 +28,7 @@ export const make = (timeline: Timeline) => {
       const { end, millis } = heaviest("millis")
       end(
         `has computed for ${Math.round((millis * share) / 1000)} s in the first ${seconds.toFixed(1)} s of the test: ` +
-          "does it do more work for each message than for the last?"
+          "does it do more work for each message than for the last, or do the nodes pass the same message on for ever?"
       )
     }
   }

@@ -104,7 +104,8 @@ describe("the guests of a run", () => {
     {
       cpuSeconds: 61,
       ends: [
-        "n0 has computed for 61 s in the first 0.0 s of the test: does it do more work for each message than for the last?"
+        "n0 has computed for 61 s in the first 0.0 s of the test: does it do more work for each message than for the last, " +
+          "or do the nodes pass the same message on for ever?"
       ]
     }
   ])("may compute for a minute of CPU time, however busy the computer is: $cpuSeconds s", ({ cpuSeconds, ends }) => {
