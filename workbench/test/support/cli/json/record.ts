@@ -32,7 +32,8 @@ const releases = [
   "198b9fe6",
   "5ca26a78",
   "4ca7c6ad",
-  "39d6c87c"
+  "39d6c87c",
+  "b97daa36"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
