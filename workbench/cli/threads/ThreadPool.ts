@@ -38,7 +38,7 @@ import { Failure } from "../../search/TurningPoint.ts"
 import { Seeds } from "../../plan/SeedSet.ts"
 import { Counted } from "../../search/Tally.ts"
 import * as Heap from "../process/Heap.ts"
-import * as StoppedShrinking from "../testing/StoppedShrinking.ts"
+import * as StoppedShrinking from "./StoppedShrinking.ts"
 
 /** Starts a thread for each core of this machine, but no more than there are tests to run. */
 export const makeFor = (tests: number) => make(Math.min(navigator.hardwareConcurrency, tests))
@@ -46,7 +46,7 @@ export const makeFor = (tests: number) => make(Math.min(navigator.hardwareConcur
 /** Each call waits for the next free thread, so any number of them may be made at once. */
 export interface ThreadPool {
   readonly size: number
-  /** Runs `TestRun.run` on a thread. The run keeps its verdict if shrinking blocks the thread or exhausts its memory. */
+  /** Runs `TestRun.run` on a thread. The run keeps its verdict even if shrinking ends that thread. */
   readonly run: (
     plan: TestPlan,
     output: Output,

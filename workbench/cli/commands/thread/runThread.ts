@@ -14,7 +14,7 @@ import * as RunPage from "../../inspecting/RunPage.ts"
 import * as TestRun from "../../testing/TestRun.ts"
 import { withPrograms } from "../../testing/withPrograms.ts"
 import { countSeeds } from "../../../search/Tally.ts"
-import { OnShrinking } from "../../testing/StoppedShrinking.ts"
+import { OnShrinking } from "../../threads/StoppedShrinking.ts"
 import { ownCounts, shareSeed, shareShrinking, TestRpcs } from "../../threads/ThreadPool.ts"
 
 const handlers = TestRpcs.toLayer({

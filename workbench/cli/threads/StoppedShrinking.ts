@@ -20,7 +20,7 @@ export interface WholeRun extends Schema.Schema.Type<typeof WholeRun> {}
 
 /** Receives the whole run before smaller tests begin, and undefined after them. */
 export const OnShrinking = Context.Reference<(whole: WholeRun | undefined) => void>(
-  "glomers/cli/testing/StoppedShrinking/OnShrinking",
+  "glomers/cli/threads/StoppedShrinking/OnShrinking",
   { defaultValue: () => () => undefined }
 )
 
@@ -36,7 +36,7 @@ export const during =
       )
     )
 
-/** The remark on a run whose thread was ended with `error`. Only `RunFailed` blames a node, which was computing then. */
+/** The remark on a run whose thread was ended with `error`. It is a `RunFailed` if a node was computing. */
 export const remark = ({ nodes }: TestPlan, error: CannotRun | RunFailed): string => {
   const reason = !(error instanceof RunFailed)
     ? "a smaller test ran out of memory"
