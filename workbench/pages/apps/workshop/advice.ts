@@ -8,7 +8,7 @@ import type { Evidence } from "../../../explain/Evidence.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
 import { bodyLength } from "../../data/PageData.ts"
 import type { Failed, Judged } from "./Answer.ts"
-import { isFromCall, withoutCaughtCalls } from "./callErrors.ts"
+import { isHarmlessIn, withoutCaughtCalls } from "./callErrors.ts"
 import { errorsIn } from "./errorsIn.ts"
 import { tasks } from "./tasks.ts"
 
@@ -125,11 +125,11 @@ const mistakeIn = (text: string, code: string): Mistake | undefined => {
 export const errorOf = ({ data, errors }: Judged, code: string): Mistake | undefined => {
   const { operations = [] } = Finding.first(data.summary) ?? {}
   const received = new Set(operations.flatMap(({ error }) => error))
-  const isCaught = isFromCall(data)
+  const isHarmless = isHarmlessIn(data)
   // A stack or a program's own kind of error may only have been logged, so it counts only if a client received it.
   const error =
     errors.find((text) => received.has(text.split("\n")[0])) ??
-    errors.find((text) => /^\w*Error: /.test(text) && !isCaught(text))
+    errors.find((text) => /^\w*Error: /.test(text) && !isHarmless(text))
   return error === undefined ? undefined : mistakeIn(error, code)
 }
 

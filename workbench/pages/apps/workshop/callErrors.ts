@@ -1,13 +1,17 @@
 /**
  * Recognises the errors of `node.call` in a log. The library never logs them, so the program has caught them, unless
- * one ended the node. Timeouts and refusals are normal, and a program that handles them has made no mistake.
+ * one ended the node. Timeouts and refusals are normal, and a program that handles them has made no mistake. The
+ * exception is a request whose type a store does not know, which is a typo.
  */
 import type { Failed, Judged } from "./Answer.ts"
 
-/** Returns a check that a logged error came from `node.call`, by its first frame or, without frames, by its text. */
-export const isFromCall = ({ messages }: Judged["data"]): ((error: string) => boolean) => {
+/** Returns a check for a normal error of `node.call`. It reads the first frame, or the text if there are no frames. */
+export const isHarmlessIn = ({ messages }: Judged["data"]): ((error: string) => boolean) => {
   let texts: ReadonlyArray<string> | undefined
   return (error) => {
+    if (unknownType.test(error)) {
+      return false
+    }
     if (error.includes("\n") || !error.startsWith("Error: ")) {
       return error.search(tracesOfCalls) === 0
     }
@@ -27,6 +31,9 @@ export const withoutCaughtCalls = ({ log, problem }: Pick<Failed, "log" | "probl
 
 /** A plain `Error` whose first frame is the library's `call`. A typo in the arguments of a call has another name. */
 const tracesOfCalls = /\bError: .*\n +at (\w+\.)?call \((?!node\.mjs).*(\n +at .*)*/g
+
+/** A store's refusal of an unknown type, see `Services.ts`. In V8, a stack trace has the text of a timeout instead. */
+const unknownType = /^(Error: )+\S+ knows no /
 
 /** The first characters of the text of an error reply. The page may have truncated the rest of its body. */
 const startOfRefusal = (body: string): ReadonlyArray<string> =>

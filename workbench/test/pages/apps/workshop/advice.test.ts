@@ -377,6 +377,13 @@ describe("an error of node.call that the program has caught and logged", () => {
     })
   )
 
+  it.effect("is a typo if the store does not know the type of the request", () =>
+    Effect.gen(function* () {
+      const code = catching(refused.replace("read", "raed"), "console.error(`${error}`)")
+      assert.match(adviceOn("4", yield* testOf("4", code), code), /^Error: seq-kv knows no raed/)
+    })
+  )
+
   it.effect("does not hide the error of the program's own function named call", () =>
     Effect.gen(function* () {
       const code = catching("call()", loggings[0], 'function call() { throw new Error("no total") }')

@@ -89,6 +89,14 @@ for (const { isMissing, name, open } of [firefox, webKit]) {
         })
       )
 
+      it.effect("names the line of a misspelt request to a store, whose error the program has logged", () =>
+        Effect.gen(function* () {
+          const logging = nodeOf("shared-total").replace("catch {", "catch (error) {\n    console.error(error)")
+          yield* run("4", logging.replace('type: "read"', 'type: "raed"'))
+          assert.include(yield* textOf(".reason .question"), "In line 8: Error: seq-kv knows no raed")
+        })
+      )
+
       it.effect("marks the line that sent the message of a step", () =>
         Effect.gen(function* () {
           yield* run("3c", nodeOf("flood"))
