@@ -243,11 +243,11 @@ describe("an overwrite of a log", () => {
     assert.include(explanation.facts.join(), "does not show that the failure depends on this")
   })
 
-  it.each(logs)("is only observed if a later write brought the record back into %s", (_name, log) => {
+  it.each(logs)("is only observed if a later write appended the record to %s again", (_name, log) => {
     const { cause, explanation } = lostRecord((store) => {
       race(store, "log_8", [[first], [first, lost], [first, last]].map(log))
       store.read("n0", "log_8", log([first, last]))
-      store.write("n0", "log_8", log([first, lost, last]))
+      store.write("n0", "log_8", log([first, last, lost]))
     })
     assert.isUndefined(cause)
     assert.include(explanation.facts.join(), "does not show that the failure depends on this")
