@@ -8,7 +8,11 @@
 /** The message of an error, and below it the error's frames. */
 export const traceOf = (error: Error): string => {
   if (isV8) {
-    return error.stack ?? error.message
+    // A stack has the message with which its error was created, but `node.call` sets the message of a refusal later.
+    const stack = error.stack ?? error.message
+    return typeof stack !== "string" || stack.includes(error.message)
+      ? stack
+      : stack.replace(/^.*/, () => String(error))
   }
   const all = [...String(error.stack).matchAll(/^(.*?)@(.+)(:\d+:\d+)$/gm)]
   // Firefox begins with the constructor of a subclass, whereas the other engines begin with its caller.

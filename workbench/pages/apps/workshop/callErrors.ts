@@ -1,7 +1,7 @@
 /**
  * Recognises the errors of `node.call` in a log. The library never logs them, so the program has caught them, unless
- * one ended the node. Timeouts and refusals are normal, and a program that handles them has made no mistake. The
- * exception is a request whose type a store does not know, which is a typo.
+ * one ended the node. Timeouts and refusals are normal, and a program that handles them has made no mistake. But if a
+ * store does not know the type of a request, its refusal shows a typo.
  */
 import type { Failed, Judged } from "./Answer.ts"
 
@@ -32,7 +32,7 @@ export const withoutCaughtCalls = ({ log, problem }: Pick<Failed, "log" | "probl
 /** A plain `Error` whose first frame is the library's `call`. A typo in the arguments of a call has another name. */
 const tracesOfCalls = /\bError: .*\n +at (\w+\.)?call \((?!node\.mjs).*(\n +at .*)*/g
 
-/** A store's refusal of an unknown type, see `Services.ts`. In V8, a stack trace has the text of a timeout instead. */
+/** A store's refusal of an unknown type, see `Services.ts`. */
 const unknownType = /^(Error: )+\S+ knows no /
 
 /** The first characters of the text of an error reply. The page may have truncated the rest of its body. */

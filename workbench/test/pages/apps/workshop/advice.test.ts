@@ -377,10 +377,13 @@ describe("an error of node.call that the program has caught and logged", () => {
     })
   )
 
-  it.effect("is a typo if the store does not know the type of the request", () =>
+  it.effect.each([
+    { logging: "console.error(error)", advice: /^In line 5: Error: seq-kv knows no raed/ },
+    { logging: "console.error(`${error}`)", advice: /^Error: seq-kv knows no raed/ }
+  ])("shows a typo if the store does not know the type of the request: $logging", ({ advice, logging }) =>
     Effect.gen(function* () {
-      const code = catching(refused.replace("read", "raed"), "console.error(`${error}`)")
-      assert.match(adviceOn("4", yield* testOf("4", code), code), /^Error: seq-kv knows no raed/)
+      const code = catching(refused.replace("read", "raed"), logging)
+      assert.match(adviceOn("4", yield* testOf("4", code), code), advice)
     })
   )
 
