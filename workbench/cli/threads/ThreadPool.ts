@@ -287,7 +287,7 @@ export const shareSeed = (seed: number): void => {
   shared[0] = seed
 }
 
-/** On a thread of a pool: shares the run that it shrinks. Unlike progress, it arrives even if a node loops next. */
+/** On a thread of a pool: shares the run that it shrinks. This message arrives even if a node loops next. */
 export const shareShrinking = (whole: StoppedShrinking.WholeRun | undefined): void => {
   const port: WorkerThreads.MessagePort = WorkerThreads.workerData.shrinking
   port.postMessage(whole, [])
