@@ -8,11 +8,11 @@
 /** The message of an error, and below it the error's frames. */
 export const traceOf = (error: Error): string => {
   if (isV8) {
-    // A stack has the message with which its error was created, but `node.call` sets the message of a refusal later.
-    const stack = error.stack ?? error.message
-    return typeof stack !== "string" || stack.includes(error.message)
-      ? stack
-      : stack.replace(/^.*/, () => String(error))
+    // `node.call` creates its error as a timeout, and the stack keeps that message even if a refusal replaces it.
+    return String(error.stack ?? error.message).replace(
+      /^Error: no reply from .*/,
+      () => String(error).split("\n", 1)[0]!
+    )
   }
   const all = [...String(error.stack).matchAll(/^(.*?)@(.+)(:\d+:\d+)$/gm)]
   // Firefox begins with the constructor of a subclass, whereas the other engines begin with its caller.

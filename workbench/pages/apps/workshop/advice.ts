@@ -3,6 +3,7 @@
  * question. The workbench's own messages are for authors in any language.
  */
 import { javascriptLanguage } from "@codemirror/lang-javascript"
+import { Predicate } from "effect"
 import { decode } from "../../../data/Bodies.ts"
 import type { Evidence } from "../../../explain/Evidence.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
@@ -125,11 +126,9 @@ const mistakeIn = (text: string, code: string): Mistake | undefined => {
 export const errorOf = ({ data, errors }: Judged, code: string): Mistake | undefined => {
   const { operations = [] } = Finding.first(data.summary) ?? {}
   const received = new Set(operations.flatMap(({ error }) => error))
-  const isHarmless = isHarmlessIn(data)
+  const own = errors.filter(Predicate.not(isHarmlessIn(data)))
   // A stack or a program's own kind of error may only have been logged, so it counts only if a client received it.
-  const error =
-    errors.find((text) => received.has(text.split("\n")[0])) ??
-    errors.find((text) => /^\w*Error: /.test(text) && !isHarmless(text))
+  const error = own.find((text) => received.has(text.split("\n")[0])) ?? own.find((text) => /^\w*Error: /.test(text))
   return error === undefined ? undefined : mistakeIn(error, code)
 }
 

@@ -387,6 +387,13 @@ describe("an error of node.call that the program has caught and logged", () => {
     })
   )
 
+  it.effect("does not take the place of an error that the program throws with the same text", () =>
+    Effect.gen(function* () {
+      const code = catching(refused, "console.error(error)\nthrow new Error(error.message)").replace('"add"', '"echo"')
+      assert.strictEqual(errorOf(yield* testOf("1", code), code).line, 6)
+    })
+  )
+
   it.effect("does not hide the error of the program's own function named call", () =>
     Effect.gen(function* () {
       const code = catching("call()", loggings[0], 'function call() { throw new Error("no total") }')
