@@ -5,8 +5,10 @@
 import { Schema } from "effect"
 import { DurabilityLevel } from "../../src/services/storage/Storage.ts"
 import { Limits } from "../run/Figures.ts"
-import { TestOptions } from "../run/TestOptions.ts"
-import { WorkloadName } from "../workloads/Workloads.ts"
+import { nodesOf, TestOptions } from "../run/TestOptions.ts"
+import type { AnyWorkload } from "../workloads/Workload.ts"
+import { WorkloadName, workloads } from "../workloads/Workloads.ts"
+import * as Seeds from "../world/time/Seeds.ts"
 
 /**
  * Our own nodes, in this process.
@@ -99,6 +101,14 @@ const kvOf = (seed: number): TestOptions["kv"] => (seed % 2 === 0 ? "stale" : "m
 
 /** Whether the nodes run in simulated time, in which a plan always gives the same run. */
 export const isSimulated = ({ kind }: Nodes): boolean => kind === "layer" || kind === "guest"
+
+/** Whether a test ends with a recovery and final operations. Some workloads have those only in a strict test. */
+export const hasFinalOperations = ({ options, workload }: TestPlan): boolean => {
+  const { finalGenerator, generator }: AnyWorkload = workloads[workload]
+  const settings = { ...options, nodeIds: nodesOf(options), topology: {} }
+  const random = Seeds.random(options.seed, "remarks")
+  return finalGenerator?.(settings, generator(settings, random), random) !== undefined
+}
 
 /** The name of what is tested, for messages. */
 export const subject = ({ challenge, workload }: Pick<TestPlan, "challenge" | "workload">): string =>

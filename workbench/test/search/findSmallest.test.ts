@@ -1,8 +1,9 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, layer } from "@effect/vitest"
-import { Context, Effect, FileSystem, SubscriptionRef } from "effect"
+import { assert, it, layer } from "@effect/vitest"
+import { Context, Duration, Effect, FileSystem, SubscriptionRef } from "effect"
 import { nodesOf } from "../../run/TestOptions.ts"
 import { notStarted } from "../../run/TestProgram.ts"
+import { ofProcesses } from "../../search/findSmallest.ts"
 import { CpuTime } from "../../world/time/CpuTime.ts"
 import { invoke } from "../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../support/cli/Printed.ts"
@@ -98,3 +99,13 @@ layer(NodeServices.layer, { excludeTestServices: true })("the smallest run", (it
     })
   )
 })
+
+it.each([
+  { recoveryMillis: undefined, minutes: 1 },
+  { recoveryMillis: 2000, minutes: 1 },
+  { recoveryMillis: 6000, minutes: 2 },
+  { recoveryMillis: 10_000, minutes: 3 },
+  { recoveryMillis: 300_000, minutes: 3 }
+])("processes whose tests each wait $recoveryMillis ms are shrunk for $minutes min", ({ minutes, ...record }) =>
+  assert.strictEqual(Duration.toMinutes(ofProcesses(record).atMost), minutes)
+)
