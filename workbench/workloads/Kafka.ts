@@ -151,11 +151,13 @@ const makeClient = (connection: Connection, { nextIndex }: WorkloadOptions): Wor
 
   // Maelstrom looks for the committed offsets in the reply's body instead of in its `offsets`, finds none, and begins
   // at 0 whatever the node answers. This client begins where Maelstrom's documentation says, and records the answer
-  // under `committed`, where the checker finds a node that skips records.
+  // under `committed`, where the checker finds a node that skips records. Like Maelstrom's, it never polls below 0,
+  // although some nodes list -1 for a log without a commit.
   const assign = Effect.fnUntraced(function* (keys: Assign["value"]): Result {
     const { offsets } = yield* connection.call(calls.listCommittedOffsets, { keys })
     const committed = new Map(Object.entries(offsets))
-    positions = new Map(keys.map((key) => [key, positions.get(key) ?? Integer.fromJson(committed.get(key) ?? 0)]))
+    const resumed = (key: string) => Integer.max(Integer.fromJson(committed.get(key) ?? 0), 0)
+    positions = new Map(keys.map((key) => [key, positions.get(key) ?? resumed(key)]))
     return { type: "ok", committed: offsets }
   })
 

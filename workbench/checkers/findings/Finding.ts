@@ -72,6 +72,10 @@ export const isUntested = (anomaly: Pick<Anomaly, "finding" | "name">): boolean 
   return typeof isUntested === "function" ? anomaly.finding !== undefined && isUntested(anomaly.finding) : isUntested
 }
 
+/** Whether an anomaly is about refused polls of a log. Maelstrom can fail a run for those, unlike for other refusals. */
+export const isRefusedPoll = ({ finding }: Pick<Anomaly, "finding">): boolean =>
+  finding?.kind === "refused" && finding.f === "poll"
+
 /** Orders problems by what they prove: bugs first, then final reads that failed, and last what was left untested. */
 export const byWeight = <A extends Pick<Anomaly, "finding" | "name">>(problems: ReadonlyArray<A>): ReadonlyArray<A> => {
   const rankOf = (problem: A) => (isUntested(problem) ? 2 : Number(problem.name === "unanswered-final-read"))

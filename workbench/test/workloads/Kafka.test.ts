@@ -335,6 +335,18 @@ describe("Kafka", () => {
       })
     )
 
+    it.effect("starts at 0 if a node lists a negative offset, and records the offset that was listed", () =>
+      Effect.gen(function* () {
+        const node = testNode(
+          answering(calls.listCommittedOffsets, () => Effect.succeed({ offsets: { "1": -1 } })),
+          ...testLogs().answers
+        )
+        const [assigned] = yield* invokeAll(workload, node.connection, [assign("1"), poll])
+        assert.deepStrictEqual(assigned, { type: "ok", committed: { "1": -1 } })
+        assert.deepStrictEqual(node.calls.at(-1), ["poll", { offsets: { "1": 0 } }])
+      })
+    )
+
     it.effect("keeps its position in a reassigned log, and forgets its other positions", () =>
       Effect.gen(function* () {
         const { answers } = testLogs()
@@ -430,7 +442,7 @@ describe("Kafka", () => {
         const requests = (wanted: string) =>
           node.calls.filter(([type]) => type === wanted).map(([, request]) => JSON.stringify(request))
         assert.deepStrictEqual(requests("poll"), [
-          '{"offsets":{"1":9007199254740993,"2":-5}}',
+          '{"offsets":{"1":9007199254740993,"2":0}}',
           '{"offsets":{"1":9007199254740994,"2":0}}',
           '{"offsets":{"1":9007199254740994,"2":0,"3":0}}'
         ])
