@@ -4,6 +4,7 @@
  * Operations become a script. Faults of the nemesis, and the fates and latencies of messages, become interventions.
  */
 import { Duration, Equal, Predicate } from "effect"
+import type { Message } from "../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import { decode, type Decoded } from "../../data/Bodies.ts"
 import { isOfMessage, type Intervention, type OfMessage } from "../../world/faults/Intervention.ts"
@@ -176,26 +177,51 @@ export const renumber = (
   after: TestRecord,
   mark: Mark
 ): ReadonlyArray<Intervention> => {
-  const places = new Map(marked(before, mark).map(({ name, place }) => [name, place]))
-  const numbers = new Map(marked(after, mark).map(({ nth, place }) => [place, nth]))
+  /** For the name of each message of `before`, the number of the same message in `after`. */
+  const numbers = new Map<string, number>()
+  const taken = new Set<string>()
+  for (const markOf of marks[mark]) {
+    const others = byPlace(after, markOf, taken)
+    for (const [place, { name }] of byPlace(before, markOf, numbers)) {
+      const same = others.get(place)
+      if (same !== undefined) {
+        numbers.set(name, same.link.nth)
+        taken.add(same.name)
+      }
+    }
+  }
   return interventions.flatMap((each): ReadonlyArray<Intervention> => {
     if (!isOfMessage(each) || each.type !== undefined) {
       return [each]
     }
-    const nth = numbers.get(places.get(nameOf(each)) ?? "")
+    const nth = numbers.get(nameOf(each))
     return nth === undefined ? [] : [{ ...each, nth }]
   })
 }
 
-/** Messages between servers: the number of each on its link, and its place among messages with the same mark. */
-const marked = ({ journal, originNanos }: TestRecord, mark: Mark) => {
+type MarkOf = (nanos: number, body: Message["body"]) => number | string
+
+/**
+ * The ways to mark a message. A later way matches the messages that are left. The timers of Go are some nanoseconds
+ * earlier in a run with more work, see `WasiClocks`, so times are also compared in steps of ten microseconds.
+ */
+const marks: Readonly<Record<Mark, ReadonlyArray<MarkOf>>> = {
+  time: [(nanos) => nanos, (nanos) => Math.round(nanos / 10_000)],
+  text: [(_, body) => textOf(decode(body))]
+}
+
+/** The messages between servers that are not `matched` yet, by their place among those with the same link and mark. */
+const byPlace = ({ journal, originNanos }: TestRecord, markOf: MarkOf, matched: Pick<Set<string>, "has">) => {
   const counts = new Map<string, number>()
-  return sent(journal).map(({ link: { dest, nth, src }, message, name, timeNanos }) => {
-    const alike = `${src} ${dest} ${mark === "time" ? timeNanos - originNanos : textOf(decode(message.body))}`
-    const count = counts.get(alike) ?? 0
-    counts.set(alike, count + 1)
-    return { nth, name, place: `${alike} ${count}` }
-  })
+  const left = sent(journal).filter(({ name }) => !matched.has(name))
+  return new Map(
+    left.map((each) => {
+      const alike = `${each.link.src} ${each.link.dest} ${markOf(each.timeNanos - originNanos, each.message.body)}`
+      const count = counts.get(alike) ?? 0
+      counts.set(alike, count + 1)
+      return [`${alike} ${count}`, each]
+    })
+  )
 }
 
 const textOf = ({ fields, type }: Decoded): string => `${type} ${JSON.stringify(fields)}`

@@ -53,6 +53,21 @@ describe("matching messages of two runs", () => {
     )
   })
 
+  it("may be some nanoseconds apart, because the timers of Go are earlier in a run with more work", () => {
+    const before = recordOf(0, [
+      [1e9, n0, n1],
+      [2e9 - 40, n0, n1],
+      [3e9 - 80, n0, n1]
+    ])
+    const after = recordOf(0, [
+      [2e9 - 10, n0, n1],
+      [3e9 + 200_000, n0, n1]
+    ])
+    const lost = [1, 2, 3].map((nth) => ({ what: "lose", src: n0, dest: n1, nth }) as const)
+    assert.deepStrictEqual(renumber(lost, before, after, "time"), [lost[0]])
+    assert.deepStrictEqual(renumber([lost[1]], before, after, "time"), [lost[0]])
+  })
+
   it("have the same content if their times differ", () => {
     const before = recordOf(0, [
       [1, n0, n1, { value: 1, msg_id: 1 }],

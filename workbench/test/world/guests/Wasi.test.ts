@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
-import { Effect, Schema } from "effect"
+import { Clock, Effect, Schema } from "effect"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as Rpc from "../../../../src/protocol/Rpc.ts"
 import { faults } from "../../../world/disk/SimulatedDisk.ts"
@@ -15,6 +15,11 @@ import * as Toolchains from "../../../testbed/Toolchains.ts"
 const Add = Rpc.make("add", { request: { element: Schema.Finite }, reply: {} })
 const Read = Rpc.make("read", { reply: { value: Schema.Array(Schema.Finite) } })
 const Files = Rpc.make("files", { reply: { names: Schema.Array(Schema.String) } })
+
+const Wait = Rpc.make("wait", {
+  request: { way: Schema.String, stopwatch: Schema.String, millis: Schema.Array(Schema.Finite), rounds: Schema.Finite },
+  reply: { short: Schema.Finite }
+})
 
 const folder = mkdtempSync(join(tmpdir(), "glomers-wasi-"))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -95,6 +100,7 @@ const buildGo = (source: string, output: string, target: NodeJS.ProcessEnv = { G
 }
 
 const inGo = built((output) => buildGo("set.go", output))
+const waitsInGo = built((output) => buildGo("waits.go", output))
 
 /** The elements that a node has after it has added some and its machine has crashed. */
 const afterCrash = (nodes: ProgramFile, elements: ReadonlyArray<number>, seed: string) =>
@@ -211,6 +217,33 @@ describe.skipIf(Toolchains.go === undefined)("a program in Go", () => {
         assert.deepStrictEqual(yield* afterCrash(inGo(), [5, 3, 8, 1, 2, 9, 4], seed), [5, 3, 8, 1, 2, 9, 4])
       }
     })
+  )
+
+  const ways = ["Sleep", "After", "AfterFunc", "WithTimeout"]
+
+  it.effect.each(ways)("sees more than the duration pass in %s, even if other timers are due with it", (way) =>
+    Simulation.run(waitsInGo(), { size: 1 }, ({ nodes: [node] }) =>
+      Effect.gen(function* () {
+        for (const stopwatch of ["Now and Since", "Now twice", "Since twice"]) {
+          for (const millis of [[10], [10, 10], [10, 20], [10, 20, 30, 50]]) {
+            const { short } = yield* node.call(Wait, { way, stopwatch, millis, rounds: 12 })
+            assert.strictEqual(short, 0, `${stopwatch}: ${millis}`)
+          }
+        }
+      })
+    )
+  )
+
+  it.effect.each(ways)("is never woken late from %s, so a reply cannot beat a timeout of its own length", (way) =>
+    Simulation.run(waitsInGo(), { size: 1 }, ({ nodes: [node] }) =>
+      Effect.gen(function* () {
+        const began = yield* Clock.currentTimeNanos
+        yield* node.call(Wait, { way, stopwatch: "Now and Since", millis: [200], rounds: 1 })
+        const nanos = Number((yield* Clock.currentTimeNanos) - began)
+        assert.isAtMost(nanos, 200e6)
+        assert.isAbove(nanos, 200e6 - 1000)
+      })
+    )
   )
 
   it.effect("lists its folders, and receives disk errors as native errors", () =>
