@@ -8,6 +8,7 @@ import type { TestPlan } from "../../plan/TestPlan.ts"
 import { RunFailed } from "../../plan/TestReport.ts"
 import { MissedRaces } from "../../world/hosts/MissedRaces.ts"
 import { timeStandsStill } from "../../world/hosts/NodeHost.ts"
+import * as Heap from "../process/Heap.ts"
 
 /** The folder of a run that is being shrunk, and the parts of its record that the folder lacks. */
 export const WholeRun = Schema.Struct({
@@ -45,3 +46,6 @@ export const remark = ({ nodes }: TestPlan, error: CannotRun | RunFailed): strin
 }
 
 const usualReason = "The usual reason is a smaller cluster, such as one in which a node has no peer to choose."
+
+/** The further remark on such a run if drawing its page ended a second thread. */
+export const noPage = `The report page is missing, because ${Heap.remedy}.`

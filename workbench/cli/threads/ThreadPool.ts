@@ -123,6 +123,14 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
       Effect.fail(error instanceof RunFailed ? cannotRun(error.description) : error)
     )
 
+  /** Completes a run whose shrinking was stopped. Its stored messages can take more heap than they did in the run. */
+  const complete = (plan: TestPlan, whole: StoppedShrinking.WholeRun, remark: string) =>
+    attempt(plan, (client) => client.complete({ whole, remarks: [remark], hasPage: true })).pipe(
+      Effect.catchTag("ThreadLost", () =>
+        call(plan, (client) => client.complete({ whole, remarks: [remark, StoppedShrinking.noPage], hasPage: false }))
+      )
+    )
+
   return {
     size,
     run: (plan, output, progress) =>
@@ -134,9 +142,7 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
         { cleansUp: () => progress !== undefined && SubscriptionRef.getUnsafe(progress).smallest !== undefined }
       ).pipe(
         Effect.catchTag("ThreadLost", ({ error, shrinking }) =>
-          shrinking === undefined
-            ? Effect.fail(error)
-            : call(plan, ({ complete }) => complete({ whole: shrinking, remark: StoppedShrinking.remark(plan, error) }))
+          shrinking === undefined ? Effect.fail(error) : complete(plan, shrinking, StoppedShrinking.remark(plan, error))
         )
       ),
     count: (plan, seeds) => call(plan, ({ count }) => count({ plan, seeds }), { hasManySeeds: true }),
@@ -308,10 +314,12 @@ const start = Effect.gen(function* () {
   const seed = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT))
   const workers: Array<WorkerThreads.Worker> = []
   let ranOutOfMemory = false
-  let shared: WorkerThreads.MessagePort | undefined
+  const ports: Array<WorkerThreads.MessagePort> = []
+  // Node keeps a port that has unread messages, even after its thread has ended.
+  yield* Effect.addFinalizer(() => Effect.sync(() => ports.forEach((port) => port.close())))
   const spawn = () => {
     const { port1, port2 } = new WorkerThreads.MessageChannel()
-    shared = port1
+    ports.push(port1)
     const workerData = { watched: watched.buffer, seed, shrinking: port2 }
     const worker = startThread({ argv: ["thread"], workerData, transferList: [port2] })
     worker.on("error", (error) => {
@@ -331,7 +339,7 @@ const start = Effect.gen(function* () {
   const terminate = Effect.promise(() => Promise.all(workers.map((worker) => worker.terminate())))
 
   const usage = usageOf(() => workers[0]!)
-  const shrinking = () => lastMessage(shared!) as StoppedShrinking.WholeRun | undefined
+  const shrinking = () => lastMessage(ports.at(-1)!) as StoppedShrinking.WholeRun | undefined
   return { client, terminate, watched, seed, shrinking, usage, isOutOfMemory: () => ranOutOfMemory }
 })
 
@@ -424,7 +432,7 @@ const Follow = Rpc.make("follow", { ...runCall, success: Schema.Union([Progress,
 /** Runs `TestRun.complete`. */
 const Complete = Rpc.make("complete", {
   ...failing,
-  payload: { whole: StoppedShrinking.WholeRun, remark: Schema.String },
+  payload: { whole: StoppedShrinking.WholeRun, remarks: Schema.Array(Schema.String), hasPage: Schema.Boolean },
   success: Line
 })
 

@@ -20,7 +20,7 @@ import { ownCounts, shareSeed, shareShrinking, TestRpcs } from "../../threads/Th
 const handlers = TestRpcs.toLayer({
   run: ({ output, plan }) => TestRun.run(plan, output),
   follow: ({ output, plan }) => following(notStarted, (progress) => TestRun.run(plan, output, progress)),
-  complete: ({ remark, whole }) => TestRun.complete(whole, remark),
+  complete: ({ hasPage, remarks, whole }) => TestRun.complete(whole, remarks, hasPage),
   count: ({ plan, seeds }) => withPrograms({})(countSeeds(plan, seeds, shareSeed)),
   future: ({ failure, future, plan }) => withPrograms({})(tryFuture(plan, failure, future)),
   silence: ({ plan }) => withPrograms({})(silenceOf(plan)),

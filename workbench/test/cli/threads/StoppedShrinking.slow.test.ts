@@ -2,7 +2,7 @@ import { assert } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import { go } from "../../../testbed/Toolchains.ts"
 import { describeProgram } from "../../support/cli/Bundle.ts"
-import { temporaryDirectory } from "../../support/cli/Printed.ts"
+import { parsed, temporaryDirectory } from "../../support/cli/Printed.ts"
 import { run } from "../../support/cli/Process.ts"
 import { assertAsUnshrunk, drawingNode, remarkOn } from "../../support/cli/stoppedShrinking.ts"
 import { runWith } from "../../support/Sources.ts"
@@ -29,6 +29,28 @@ describeProgram("a node that loops only in a smaller test", (it) => {
       const { printed } = yield* assertAsUnshrunk([`${folder}/node.wasm`], remarkOn("looped"))
       assert.strictEqual(printed.missedRaces, "goroutines")
       yield* assertAsUnshrunk([`${folder}/node.wasm`, "--", "keep"], remarkOn("ran out of memory"))
+    })
+  )
+})
+
+describeProgram("a run whose shrinking was stopped, and whose page does not fit into the heap", (it) => {
+  it.effect("keeps its verdict and its steps, and has a remark about the page", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const out = yield* temporaryDirectory
+      const program = ["--simulated", "--bin", "workbench/test/fixtures/nodes/heavy-gossip.mjs"]
+      const args = ["test", "3b", "--rate", "200", "--time-limit", "8", "--seed", "1", "--json", "--out", out]
+      const { code, stderr, stdout } = yield* run([...args, ...program], { NODE_OPTIONS: "--max-old-space-size=150" })
+      assert.strictEqual(code, 1, stderr)
+      const [{ anomalies, remarks, stored }] = parsed(stdout)
+      assert.isNotEmpty(anomalies[0].explanation.steps)
+      assert.include(remarks, remarkOn("ran out of memory"))
+      assert.match(remarks.at(-1), /^The report page is missing, because the JavaScript heap ran out/)
+      assert.isFalse(yield* fileSystem.exists(`${stored}/report.html`))
+      assert.deepStrictEqual(
+        JSON.parse(yield* fileSystem.readFileString(`${out}/latest/results.json`)).remarks,
+        remarks
+      )
     })
   )
 })

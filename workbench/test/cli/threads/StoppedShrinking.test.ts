@@ -66,6 +66,15 @@ describeProgram("a node that exhausts its memory only in a smaller test", (it) =
     })
   )
 
+  it.effect("leaves no port of its threads open, whether they were lost or ended with their pool", () =>
+    Effect.gen(function* () {
+      const preload = `--import ${import.meta.dirname}/../../fixtures/on-node/count-ports.mjs`
+      const env = { NODE_OPTIONS: `${smallHeap.NODE_OPTIONS} ${preload}` }
+      const { stderr } = yield* run(["test", "3b", "--time-limit", "2", ...nodeIn(yield* temporaryDirectory)], env)
+      assert.match(stderr, /^0 of [2-9] ports are open$/m)
+    })
+  )
+
   it.effect("keeps its verdict under --watch", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
