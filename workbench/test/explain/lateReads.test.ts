@@ -11,7 +11,7 @@ import * as Watch from "../../world/guests/Watch.ts"
 /** Splits its input itself, and hands out the same id each time. */
 const source = `let handled = 0
 process.stdin.on("data", (chunk) => {
-  for (const { src, dest, body } of String(chunk).trim().split("\\n").map((line) => JSON.parse(line))) {
+  for (const { src, dest, body } of String(chunk).split("\\n").filter(Boolean).map((line) => JSON.parse(line))) {
     handled += 1
     const reply = { src: dest, dest: src, body: { type: body.type + "_ok", id: 1, in_reply_to: body.msg_id } }
     setTimeout(() => console.log(JSON.stringify(reply)), 1)

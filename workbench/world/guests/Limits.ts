@@ -12,10 +12,14 @@ export type Account = ReturnType<Limits["open"]>
 export const make = (timeline: Timeline) => {
   const open = new Set<Used>()
   const [madeMillis, madeCpuMillis] = [performance.now(), cpuMillis()]
+  /** The time that each node has computed in all its starts. */
+  const millisOf = new Map<string, number>()
   let totalMillis = 0
   let doneMillis = 0
 
-  const heaviest = (use: "millis" | "bytes") => [...open].reduce((most, each) => (each[use] > most[use] ? each : most))
+  const heaviest = (use: (used: Used) => number) =>
+    [...open].reduce((most, each) => (use(each) > use(most) ? each : most))
+  const computed = ({ node }: Used): number => millisOf.get(node) ?? 0
   const checkTime = () => {
     const seconds = timeline.nowNanos() / 1e9
     const mostMillis = freeMillis + seconds * maxMillisPerSecond
@@ -25,24 +29,31 @@ export const make = (timeline: Timeline) => {
     // On a busy machine, this thread ran for only part of that time. CPU time is too slow to read on every turn.
     const share = (cpuMillis() - madeCpuMillis) / (performance.now() - madeMillis)
     if (totalMillis * share > mostMillis) {
-      const { end, millis } = heaviest("millis")
-      end(
-        `has computed for ${Math.round((millis * share) / 1000)} s in the first ${seconds.toFixed(1)} s of the test: ` +
-          "does it do more work for each message than for the last, or do the nodes pass the same message on for ever?"
+      const blamed = heaviest(computed)
+      const others = [...open].filter((each) => each !== blamed)
+      open.clear()
+      blamed.end(
+        `has computed for ${Math.round((computed(blamed) * share) / 1000)} s in the first ${seconds.toFixed(1)} s ` +
+          `of the test${seconds < hardlyAnySeconds ? ifStandingStill : ifSlow}`
       )
+      // A test lets its other nodes run for a moment. They would use more CPU time, or be reported instead.
+      others.forEach(({ stop }) => stop())
     }
   }
   const checkMemory = () => {
     if ([...open].reduce((sum, { bytes }) => sum + bytes, 0) > maxBytes) {
-      const { bytes, end } = heaviest("bytes")
+      const { bytes, end } = heaviest((used) => used.bytes)
       end(`uses ${mebibytes(bytes)} MiB of memory, expected all nodes together to use at most ${mebibytes(maxBytes)}`)
     }
   }
 
   return {
-    /** Opens the account of a starting guest. `end` fails its node with the end of a sentence. */
-    open: (end: (how: string) => void) => {
-      const used: Used = { millis: 0, bytes: 0, end }
+    /**
+     * Opens the account of a starting guest. `end` fails its node with the end of a sentence, and `stop` ends the guest
+     * without a failure.
+     */
+    open: (node: string, end: (how: string) => void, stop: () => void) => {
+      const used: Used = { node, bytes: 0, end, stop }
       let beganMillis = 0
       open.add(used)
       return {
@@ -54,7 +65,7 @@ export const make = (timeline: Timeline) => {
           const now = performance.now()
           const millis = now - Math.max(beganMillis, doneMillis)
           doneMillis = now
-          used.millis += millis
+          millisOf.set(node, computed(used) + millis)
           totalMillis += millis
           if (open.has(used)) {
             checkTime()
@@ -73,10 +84,21 @@ export const make = (timeline: Timeline) => {
 }
 
 interface Used {
-  millis: number
+  readonly node: string
   bytes: number
   readonly end: (how: string) => void
+  readonly stop: () => void
 }
+
+const ifSlow =
+  ": does it do more work for each message than for the last, or do the nodes pass the same message on for ever?"
+
+const ifStandingStill =
+  ", so hardly any simulated time has passed. If it waits in a loop, sleep in that loop, or run the program as " +
+  "processes. Or do the nodes pass the same message on for ever?"
+
+/** Nodes that reach the limit this early have kept time from passing, and have not merely become slower. */
+const hardlyAnySeconds = 1
 
 const mebibytes = (bytes: number) => Math.round(bytes / 2 ** 20)
 

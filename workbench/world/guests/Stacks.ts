@@ -25,6 +25,15 @@ export const traceOf = (error: Error): string => {
   return [String(error), ...frames.flat().slice(0, maxFrames)].join("\n")
 }
 
+/** The text of a value that a program has thrown. Converting a value such as `Object.create(null)` throws. */
+export const textOf = (thrown: unknown, convert: (thrown: unknown) => string = String): string => {
+  try {
+    return convert(thrown)
+  } catch {
+    return "a value that cannot be converted to text"
+  }
+}
+
 /**
  * Evaluates the code of a function, which sees only globals. Stack traces have the lines of that code.
  *

@@ -77,8 +77,9 @@ const failed = (problem: string, log: ReadonlyArray<string> = []) => ({ kind: "f
 const rejection = Effect.callback<Answer>((resume, signal) => {
   const onRejection = (event: PromiseRejectionEvent) => {
     event.preventDefault()
-    const log = event.reason instanceof Error ? Stacks.traceOf(event.reason).split("\n") : []
-    resume(Effect.succeed(failed(`${String(event.reason)}. Nothing catches this error. Is “await” missing?`, log)))
+    const trace = Stacks.textOf(event.reason, (reason) => (reason instanceof Error ? Stacks.traceOf(reason) : ""))
+    const problem = `${Stacks.textOf(event.reason)}. Nothing catches this error. Is “await” missing?`
+    resume(Effect.succeed(failed(problem, trace === "" ? [] : trace.split("\n"))))
   }
   globalThis.addEventListener("unhandledrejection", onRejection, { signal, once: true })
 })

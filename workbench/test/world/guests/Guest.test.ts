@@ -94,9 +94,32 @@ describe("a guest", () => {
 const open = () => {
   const limits = Limits.make({ nowNanos: () => 0, after: () => {} })
   const ended: Array<string> = []
-  const accounts = ["n0", "n1"].map((id) => limits.open((how) => ended.push(`${id} ${how}`)))
+  const accounts = ["n0", "n1"].map((id) =>
+    limits.open(
+      id,
+      (how) => ended.push(`${id} ${how}`),
+      () => {}
+    )
+  )
   return { accounts, ended }
 }
+
+/** Runs an effect in which guests use CPU time only by calling `compute` with a number of seconds. */
+const withCpuTime = <A, E>(use: (compute: (seconds: number) => void) => Effect.Effect<A, E>) =>
+  Effect.suspend(() => {
+    let used = 0
+    vi.spyOn(performance, "now").mockImplementation(() => used * 1000)
+    vi.spyOn(process, "threadCpuUsage").mockImplementation(() => ({ user: used * 1e6, system: 0 }))
+    return use((seconds) => void (used += seconds))
+  }).pipe(Effect.ensuring(Effect.sync(() => vi.restoreAllMocks())))
+
+/** Keeps a guest busy for no CPU time once in every millisecond. */
+const tick = (machine: Machine) =>
+  void machine.after(1e6, () => {
+    machine.busy()
+    machine.idle()
+    tick(machine)
+  })
 
 describe("the guests of a run", () => {
   it.each([
@@ -104,8 +127,8 @@ describe("the guests of a run", () => {
     {
       cpuSeconds: 61,
       ends: [
-        "n0 has computed for 61 s in the first 0.0 s of the test: does it do more work for each message than for the last, " +
-          "or do the nodes pass the same message on for ever?"
+        "n0 has computed for 61 s in the first 0.0 s of the test, so hardly any simulated time has passed. If it waits " +
+          "in a loop, sleep in that loop, or run the program as processes. Or do the nodes pass the same message on for ever?"
       ]
     }
   ])("may compute for a minute of CPU time, however busy the computer is: $cpuSeconds s", ({ cpuSeconds, ends }) => {
@@ -122,6 +145,36 @@ describe("the guests of a run", () => {
     vi.restoreAllMocks()
     assert.deepStrictEqual(ended, ends)
   })
+
+  it.effect.each([
+    { pause: "0 seconds", text: /^n1 has computed for 200 s in the first 0.0 s .* sleep in that loop, or run the/ },
+    { pause: "3 seconds", text: /^n1 has computed for 200 s in the first 3.0 s of the test: does it do more work/ }
+  ] as const)("fail in the name of the node that computed the most, after $pause", ({ pause, text }) =>
+    withCpuTime((compute) =>
+      Simulation.run(guest({ tick, work: () => compute(200) }), { size: 2 }, ({ nodes: [idle, busy] }) =>
+        Effect.gen(function* () {
+          yield* idle.call(Ask, { how: "tick" })
+          yield* Effect.sleep(pause)
+          yield* busy.call(Ask, { how: "work" })
+          return yield* Effect.never
+        })
+      )
+    ).pipe(
+      Effect.flip,
+      Effect.map(({ message }) => assert.match(message, text))
+    )
+  )
+
+  it.effect("are charged for the CPU time of their node's earlier starts", () =>
+    withCpuTime((compute) =>
+      Simulation.run(guest({ much: () => compute(50), some: () => compute(20) }), { size: 2 }, ({ nodes: [n0, n1] }) =>
+        Effect.all([n1.call(Ask, { how: "much" }), n1.restart, n0.call(Ask, { how: "some" }), Effect.never])
+      )
+    ).pipe(
+      Effect.flip,
+      Effect.map(({ message }) => assert.match(message, /^n1 has computed for 50 s /))
+    )
+  )
 
   it("may use 2 GiB of memory together, after which the largest guest fails", () => {
     const { accounts, ended } = open()

@@ -173,6 +173,10 @@ async function later() {
         assert.strictEqual(yield* run(page), "Your program stopped.")
         assert.match(yield* textOf(page, ".reason"), /In line 7: Error: oops/)
 
+        yield* write(page, programOf("echo", "(Promise.reject(Object.create(null)), { echo })", "src, { echo }"))
+        assert.strictEqual(yield* run(page), "Your program stopped.")
+        assert.include(yield* textOf(page, ".reason"), "a value that cannot be converted to text")
+
         yield* write(page, programOf("echo", '(node.call("n0", { type: "news" }), { echo })', "src, { echo }"))
         assert.strictEqual(yield* run(page), "Your program stopped.")
         assert.match(yield* textOf(page, ".reason"), /In line 4: Error: news is not supported\. .*Is “await” missing\?/)
