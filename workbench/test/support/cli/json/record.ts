@@ -33,7 +33,8 @@ const releases = [
   "5ca26a78",
   "4ca7c6ad",
   "39d6c87c",
-  "b97daa36"
+  "b97daa36",
+  "cbfe65d0"
 ]
 
 const root = join(import.meta.dirname, "../../../../..")
