@@ -16,10 +16,8 @@ export const make = (timeline: Timeline) => {
   const millisOf = new Map<string, number>()
   let totalMillis = 0
   let doneMillis = 0
+  let isTimeUp = false
 
-  const heaviest = (use: (used: Used) => number) =>
-    [...open].reduce((most, each) => (use(each) > use(most) ? each : most))
-  const computed = ({ node }: Used): number => millisOf.get(node) ?? 0
   const checkTime = () => {
     const seconds = timeline.nowNanos() / 1e9
     const mostMillis = freeMillis + seconds * maxMillisPerSecond
@@ -28,21 +26,20 @@ export const make = (timeline: Timeline) => {
     }
     // On a busy machine, this thread ran for only part of that time. CPU time is too slow to read on every turn.
     const share = (cpuMillis() - madeCpuMillis) / (performance.now() - madeMillis)
-    if (totalMillis * share > mostMillis) {
-      const blamed = heaviest(computed)
-      const others = [...open].filter((each) => each !== blamed)
-      open.clear()
+    const [node, millis] = [...millisOf].reduce((most, each) => (each[1] > most[1] ? each : most))
+    // If that node is not running, it has failed already, or it fails after its restart.
+    const blamed = [...open].find((each) => each.node === node)
+    if (totalMillis * share > mostMillis && blamed !== undefined) {
+      isTimeUp = true
       blamed.end(
-        `has computed for ${Math.round((computed(blamed) * share) / 1000)} s in the first ${seconds.toFixed(1)} s ` +
-          `of the test${seconds < hardlyAnySeconds ? ifStandingStill : ifSlow}`
+        `has computed for ${Math.round((millis * share) / 1000)} s in the first ${seconds.toFixed(1)} s of the test` +
+          (seconds < hardlyAnySeconds ? ifStandingStill : ifSlow)
       )
-      // A test lets its other nodes run for a moment. They would use more CPU time, or be reported instead.
-      others.forEach(({ stop }) => stop())
     }
   }
   const checkMemory = () => {
     if ([...open].reduce((sum, { bytes }) => sum + bytes, 0) > maxBytes) {
-      const { bytes, end } = heaviest((used) => used.bytes)
+      const { bytes, end } = [...open].reduce((most, each) => (each.bytes > most.bytes ? each : most))
       end(`uses ${mebibytes(bytes)} MiB of memory, expected all nodes together to use at most ${mebibytes(maxBytes)}`)
     }
   }
@@ -53,7 +50,7 @@ export const make = (timeline: Timeline) => {
      * without a failure.
      */
     open: (node: string, end: (how: string) => void, stop: () => void) => {
-      const used: Used = { node, bytes: 0, end, stop }
+      const used: Used = { node, bytes: 0, end }
       let beganMillis = 0
       open.add(used)
       return {
@@ -65,9 +62,12 @@ export const make = (timeline: Timeline) => {
           const now = performance.now()
           const millis = now - Math.max(beganMillis, doneMillis)
           doneMillis = now
-          millisOf.set(node, computed(used) + millis)
+          millisOf.set(node, (millisOf.get(node) ?? 0) + millis)
           totalMillis += millis
-          if (open.has(used)) {
+          // A test lets its other nodes run for a moment after a failure. They must not be reported instead.
+          if (isTimeUp) {
+            stop()
+          } else if (open.has(used)) {
             checkTime()
           }
         },
@@ -87,7 +87,6 @@ interface Used {
   readonly node: string
   bytes: number
   readonly end: (how: string) => void
-  readonly stop: () => void
 }
 
 const ifSlow =

@@ -176,6 +176,36 @@ describe("the guests of a run", () => {
     )
   )
 
+  it.effect.each([
+    { when: "starts after the limit was reached", hasEnded: false, events: ["n1 fails", "n0 stops"] },
+    { when: "runs after the node that computed the most has ended", hasEnded: true, events: [] }
+  ])("include no further failure of a node that $when", ({ events, hasEnded }) =>
+    withCpuTime((compute) =>
+      Effect.sync(() => {
+        const limits = Limits.make({ nowNanos: () => 0, after: () => {} })
+        const seen: Array<string> = []
+        for (const [id, seconds] of [
+          ["n1", 70],
+          ["n0", 0.3]
+        ] as const) {
+          const account = limits.open(
+            id,
+            () => seen.push(`${id} fails`),
+            () => seen.push(`${id} stops`)
+          )
+          account.begin()
+          compute(seconds)
+          if (id === "n1" && hasEnded) {
+            account.close()
+          }
+          account.done()
+          account.close()
+        }
+        assert.deepStrictEqual(seen, events)
+      })
+    )
+  )
+
   it("may use 2 GiB of memory together, after which the largest guest fails", () => {
     const { accounts, ended } = open()
     accounts[1]!.allocated(1.5 * 2 ** 30)
