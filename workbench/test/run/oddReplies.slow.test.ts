@@ -11,15 +11,15 @@ describe("ProcessTest", () => {
     })
   )
 
-  it.live("finds the bug of a log that is polled at its own offset -1", () =>
+  it.live("is valid for a log that lists -1 until its first commit, as under Maelstrom", () =>
     Effect.gen(function* () {
-      const { anomalies } = yield* judged("kafka", "lists-minus-one", {
+      const { valid, warnings } = yield* judged("kafka", "lists-minus-one", {
         ...single,
         rate: 300,
         timeLimit: "4 seconds"
       })
-      const { message } = anomalies.find(({ name }) => name === "duplicate")!
-      assert.match(message, /^Record \d+ of log "\d+" has the offsets -1, \d+/)
+      assert.isTrue(valid)
+      assert.deepStrictEqual(warnings, [])
     })
   )
 

@@ -1,5 +1,4 @@
-// Lists -1 for a log without a commit, and a poll from that offset returns the newest record.
-// `glomers test 5a --rate 100 --time-limit 2` finds nonmonotonic-poll.
+// Lists -1 for a log without a commit. A poll from that offset would return the newest record, but no client sends one.
 import { Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
 
 const node = new Node()
