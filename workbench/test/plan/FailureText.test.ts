@@ -5,6 +5,7 @@ import { reportOf } from "../../plan/execute.ts"
 import { details } from "../../plan/FailureText.ts"
 import { mainProblem } from "../../plan/TestReport.ts"
 import * as TestOptions from "../../run/TestOptions.ts"
+import { judge } from "../../run/TestResult.ts"
 import { explain } from "../support/explain/mistakes.ts"
 import { ok, type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
@@ -128,6 +129,14 @@ describe("the warnings of a valid run", () => {
     assert.include(title, ": valid")
     assert.strictEqual(heading, "  Warnings (only --strict fails on them):")
     assert.match(warning!, /^ +warning: refused: .*commit_offsets.* Maelstrom can fail the run with poll-skip\.$/)
+  })
+
+  it("count a commit that was refused at once only once", () => {
+    const poll = ok(0, "poll", [["poll", {}]])
+    const refused = failed(0, "poll", [["poll"]], ["precondition-failed", "another commit came first"])
+    const history = tinyHistory(...poll, ...refused).map((each) => Object.assign(each, { time: 2e9 + each.index }))
+    const options = TestOptions.make({ nodeCount: 1, concurrency: 1 })
+    assert.lengthOf(judge("kafka", options, { history, journal: [], originNanos: 0, logs: {} }).warnings, 1)
   })
 
   const sent = ok(0, "send", [["send", "k", [0, 1]]])

@@ -23,6 +23,7 @@ export const make = (machine: Machine): Clocks => {
  * So at the instant of a timeout, this monotonic clock gains a nanosecond with each reading. The program then reads a
  * later time than the scheduler that has woken it. The clock keeps its gains, so a timer can be early but never late.
  * A single gain for each timeout would not be enough: it can put the clock exactly at the deadline of another timer.
+ * The wall clock has the same gains, or it would show that a timer is early.
  */
 export const ofGo = (machine: Machine): Clocks => {
   let gainedNanos = 0n
@@ -32,7 +33,7 @@ export const ofGo = (machine: Machine): Clocks => {
       const nanos = machine.monotonicNanos()
       return nanos + (nanos === timeoutNanos ? ++gainedNanos : gainedNanos)
     },
-    wallNanos: ticking(machine.wallNanos),
+    wallNanos: ticking(() => machine.wallNanos() + gainedNanos),
     waitBeginsNanos: machine.monotonicNanos,
     timedOut: () => void (timeoutNanos = machine.monotonicNanos())
   }

@@ -5,6 +5,7 @@
  * No message is split in another place, because Maelstrom passes a node that only skips empty lines.
  */
 import type { Message } from "../../../src/protocol/Message.ts"
+import { isException } from "../../data/Exceptions.ts"
 import { isClient } from "../../record/isClient.ts"
 
 /** Chooses the requests for one start of a node, and tells whether their newlines explain its end. */
@@ -18,13 +19,15 @@ export interface LoneNewlines {
   noteWritten(): void
   noteSent(message: Message): void
   noteLogged(line: string): void
-  /** The number of newlines that were written separately. */
-  written(): number
-  /** The time since the last of those newlines. Infinite before the first. */
-  sinceNanos(): number
+  /** Whether the node has answered the request with its first such newline, and no time has passed since. */
+  isAtFirstNewline(): boolean
   /**
-   * Adds advice to the text about a node that has ended, if it ended right after such a newline and may have parsed
-   * that newline. Its log can show that, or its replies, or the host `suspects` it.
+   * Adds advice to the text about a node that has ended, if it ended right after such a newline and seems to have
+   * parsed that newline. A node that reads its input correctly can crash at that moment too, so one of these must hold:
+   *
+   * - Its log complains about an empty text.
+   * - It answered the request before the newline was written, and logged no other exception.
+   * - The host `suspects` it.
    */
   explain(ending: string, suspects?: boolean): string
 }
@@ -32,47 +35,59 @@ export interface LoneNewlines {
 export const make = (nowNanos: () => number): LoneNewlines => {
   /** The types of the replies to clients that no chosen request has followed yet. */
   const replied = new Set<unknown>()
-  /** The chosen request, until its newline is written. */
+  /** The latest request that was chosen. */
   let chosen: Message | undefined
+  let isAnswered = false
+  let isWaiting = false
   let written = 0
   let writtenNanos = Number.NEGATIVE_INFINITY
   /** The number of requests that were answered before their newlines. After two, the node has survived a newline. */
   let earlyReplies = 0
   let hasLoggedEmptyInput = false
+  let hasLoggedException = false
 
   const sinceNanos = (): number => nowNanos() - writtenNanos
   return {
     choose: (message) => {
-      const isChosen =
-        written < maxNewlines &&
-        chosen === undefined &&
-        isClient(message.src) &&
-        replied.delete(`${message.body.type}_ok`)
-      chosen = isChosen ? message : chosen
-      return isChosen
+      const isDue = written < maxNewlines && !isWaiting && sinceNanos() > spacingNanos && isClient(message.src)
+      if (!isDue || !replied.delete(`${message.body.type}_ok`)) {
+        return false
+      }
+      chosen = message
+      isAnswered = false
+      isWaiting = true
+      return true
     },
     noteWritten: () => {
-      chosen = undefined
+      isWaiting = false
       written += 1
       writtenNanos = nowNanos()
     },
     noteSent: ({ body, dest }) => {
       if (written < maxNewlines && isClient(dest)) {
         replied.add(body.type)
-        earlyReplies += dest === chosen?.src && body.in_reply_to === chosen.body.msg_id ? 1 : 0
+        if (dest === chosen?.src && body.in_reply_to === chosen.body.msg_id) {
+          isAnswered = true
+          earlyReplies += isWaiting ? 1 : 0
+        }
       }
     },
     noteLogged: (line) => {
-      hasLoggedEmptyInput ||= sinceNanos() < rightAfterNanos && emptyInput.test(line)
+      if (sinceNanos() < rightAfterNanos) {
+        hasLoggedEmptyInput ||= emptyInput.test(line)
+        hasLoggedException ||= isException(line)
+      }
     },
-    written: () => written,
-    sinceNanos,
+    isAtFirstNewline: () => written === 1 && isAnswered && sinceNanos() === 0,
     explain: (ending, suspects = false) =>
-      sinceNanos() < rightAfterNanos && (suspects || earlyReplies === 1 || hasLoggedEmptyInput)
+      sinceNanos() < rightAfterNanos && (hasLoggedEmptyInput || (earlyReplies === 1 && !hasLoggedException) || suspects)
         ? `${ending}. ${advice}`
         : ending
   }
 }
+
+/** The least time from such a newline to the next chosen request, so that their delays do not add up in a process. */
+const spacingNanos = 20e6
 
 /** A process on a busy machine may read a request only together with its newline, so there are several attempts. */
 const maxNewlines = 8

@@ -234,6 +234,14 @@ describe.skipIf(Toolchains.go === undefined)("a program in Go", () => {
     )
   )
 
+  it.effect.each(ways)("sees no less than the duration pass on its wall clock in %s", (way) =>
+    Simulation.run(waitsInGo(), { size: 1 }, ({ nodes: [node] }) =>
+      Effect.map(node.call(Wait, { way, stopwatch: "wall clock", millis: [10], rounds: 12 }), ({ short }) =>
+        assert.strictEqual(short, 0)
+      )
+    )
+  )
+
   it.effect.each(ways)("is never woken late from %s, so a reply cannot beat a timeout of its own length", (way) =>
     Simulation.run(waitsInGo(), { size: 1 }, ({ nodes: [node] }) =>
       Effect.gen(function* () {

@@ -94,9 +94,20 @@ describe.each(Object.entries(hosts))("a newline in a chunk of its own, in %s,", 
     })
   )
 
-  it.live("is not blamed if a node that reads chunks throws at its first request", () =>
+  it.live.each([1, 2, 3])(
+    "is not blamed if a node that keeps the rest of a chunk throws after %i messages",
+    (messages) =>
+      Effect.gen(function* () {
+        const reading = onData(
+          `(chunk) => keepsRest(chunk, (line) => (count < ${messages} ? handle(line) : null.field))`
+        )
+        assert.notInclude((yield* Effect.flip(run(readerOf(reading)))).message, "newline")
+      })
+  )
+
+  it.live("is not blamed if a node that needs no newline, like a decoder of JSON, throws at the next request", () =>
     Effect.gen(function* () {
-      const reading = onData(`(chunk) => keepsRest(chunk, (line) => (count < 1 ? handle(line) : null.field))`)
+      const reading = onData(`(chunk) => (count < 3 || !String(chunk).trim() ? skipsEmpty(chunk) : null.field)`)
       assert.notInclude((yield* Effect.flip(run(readerOf(reading)))).message, "newline")
     })
   )
