@@ -95,8 +95,12 @@ describeProgram("glomers grade", (it) => {
 
   it.effect("gives one row to a program that breaks the workbench, and grades the others", () =>
     Effect.gen(function* () {
+      // Nodes share `URL` with the workbench, so a node can make the workbench's next `Object.fromEntries` throw.
+      const breaking = `const shared = URL.constructor("return Object")()
+        const { fromEntries } = shared
+        shared.fromEntries = () => { shared.fromEntries = fromEntries; throw new Error("two\\nlines") }`
       const rows = yield* rowsOf({
-        ada: `const fail = () => { throw new Error("two\\nlines") }\n${echo("(() => { throw { toString: fail } })()")}`,
+        ada: `${breaking}\n${echo("body.echo")}`,
         ben: { link: "node.mjs" },
         cem: `// "./${"x".repeat(300)}" is too long for a path.\n${echo("body.echo")}`
       })
