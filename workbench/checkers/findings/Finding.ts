@@ -72,7 +72,7 @@ export const isUntested = (anomaly: Pick<Anomaly, "finding" | "name">): boolean 
   return typeof isUntested === "function" ? anomaly.finding !== undefined && isUntested(anomaly.finding) : isUntested
 }
 
-/** Whether an anomaly is about refused polls of a log. Maelstrom accepts all other refusals. */
+/** Whether an anomaly is about refused polls. Maelstrom can fail a run for those, but accepts all other refusals. */
 export const isRefusedPoll = ({ finding }: Pick<Anomaly, "finding">): boolean =>
   finding?.kind === "refused" && finding.f === "poll"
 

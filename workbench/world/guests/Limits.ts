@@ -94,7 +94,7 @@ const ifSlow =
 
 const ifStandingStill =
   ", so hardly any simulated time has passed. If it waits in a loop, sleep in that loop, or run the program as " +
-  "processes. Or do the nodes pass the same message on for ever?"
+  "processes. Otherwise, the nodes may pass the same message on for ever"
 
 /** Nodes that reach the limit this early have kept time from passing, and have not merely become slower. */
 const hardlyAnySeconds = 1

@@ -5,7 +5,6 @@
  * No message is split in another place, because Maelstrom passes a node that only skips empty lines.
  */
 import type { Message } from "../../../src/protocol/Message.ts"
-import { isException } from "../../data/Exceptions.ts"
 import { isClient } from "../../record/isClient.ts"
 
 /** Chooses the requests for one start of a node, and tells whether their newlines explain its end. */
@@ -19,14 +18,14 @@ export interface LoneNewlines {
   noteWritten(): void
   noteSent(message: Message): void
   noteLogged(line: string): void
-  /** Whether the node has answered the request with its first such newline, and no time has passed since. */
+  /** Whether only one such newline has been written, and no time has passed since. */
   isAtFirstNewline(): boolean
   /**
    * Adds advice to the text about a node that has ended, if it ended right after such a newline and seems to have
    * parsed that newline. A node that reads its input correctly can crash at that moment too, so one of these must hold:
    *
    * - Its log complains about an empty text.
-   * - It answered the request before the newline was written, and logged no other exception.
+   * - It answered the request before the newline was written, so it does not wait for the end of a line.
    * - The host `suspects` it.
    */
   explain(ending: string, suspects?: boolean): string
@@ -35,52 +34,42 @@ export interface LoneNewlines {
 export const make = (nowNanos: () => number): LoneNewlines => {
   /** The types of the replies to clients that no chosen request has followed yet. */
   const replied = new Set<unknown>()
-  /** The latest request that was chosen. */
+  /** The chosen request, until its newline is written. */
   let chosen: Message | undefined
-  let isAnswered = false
-  let isWaiting = false
   let written = 0
   let writtenNanos = Number.NEGATIVE_INFINITY
   /** The number of requests that were answered before their newlines. After two, the node has survived a newline. */
   let earlyReplies = 0
   let hasLoggedEmptyInput = false
-  let hasLoggedException = false
 
   const sinceNanos = (): number => nowNanos() - writtenNanos
   return {
     choose: (message) => {
-      const isDue = written < maxNewlines && !isWaiting && sinceNanos() > spacingNanos && isClient(message.src)
+      const isDue =
+        written < maxNewlines && chosen === undefined && sinceNanos() > spacingNanos && isClient(message.src)
       if (!isDue || !replied.delete(`${message.body.type}_ok`)) {
         return false
       }
       chosen = message
-      isAnswered = false
-      isWaiting = true
       return true
     },
     noteWritten: () => {
-      isWaiting = false
+      chosen = undefined
       written += 1
       writtenNanos = nowNanos()
     },
     noteSent: ({ body, dest }) => {
       if (written < maxNewlines && isClient(dest)) {
         replied.add(body.type)
-        if (dest === chosen?.src && body.in_reply_to === chosen.body.msg_id) {
-          isAnswered = true
-          earlyReplies += isWaiting ? 1 : 0
-        }
+        earlyReplies += dest === chosen?.src && body.in_reply_to === chosen.body.msg_id ? 1 : 0
       }
     },
     noteLogged: (line) => {
-      if (sinceNanos() < rightAfterNanos) {
-        hasLoggedEmptyInput ||= emptyInput.test(line)
-        hasLoggedException ||= isException(line)
-      }
+      hasLoggedEmptyInput ||= sinceNanos() < rightAfterNanos && emptyInput.test(line)
     },
-    isAtFirstNewline: () => written === 1 && isAnswered && sinceNanos() === 0,
+    isAtFirstNewline: () => written === 1 && sinceNanos() === 0,
     explain: (ending, suspects = false) =>
-      sinceNanos() < rightAfterNanos && (hasLoggedEmptyInput || (earlyReplies === 1 && !hasLoggedException) || suspects)
+      sinceNanos() < rightAfterNanos && (hasLoggedEmptyInput || earlyReplies === 1 || suspects)
         ? `${ending}. ${advice}`
         : ending
   }
@@ -99,6 +88,7 @@ const rightAfterNanos = 2e9
 const emptyInput =
   /unexpected (end of (json input|input|data)|EOF|token at '\s*')|Expecting value: line|EOF while parsing|end-of-input/i
 
+/** The advice has a condition, because a decoder of a stream also answers before the newline. */
 const advice =
-  "Just before, a chunk of its stdin held only a newline. Maelstrom writes newlines separately too, " +
-  "so read lines, as with readline"
+  "Just before, a chunk of its stdin held only a newline, as can happen under Maelstrom. " +
+  "If the node takes each chunk for whole messages, read lines instead, as with readline"

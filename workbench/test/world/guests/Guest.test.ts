@@ -128,7 +128,7 @@ describe("the guests of a run", () => {
       cpuSeconds: 61,
       ends: [
         "n0 has computed for 61 s in the first 0.0 s of the test, so hardly any simulated time has passed. If it waits " +
-          "in a loop, sleep in that loop, or run the program as processes. Or do the nodes pass the same message on for ever?"
+          "in a loop, sleep in that loop, or run the program as processes. Otherwise, the nodes may pass the same message on for ever"
       ]
     }
   ])("may compute for a minute of CPU time, however busy the computer is: $cpuSeconds s", ({ cpuSeconds, ends }) => {

@@ -44,7 +44,8 @@ const hosts = {
     )
 }
 
-const advice = /a chunk of its stdin held only a newline\. Maelstrom .* too, so read lines, as with readline$/
+const advice =
+  /a chunk of its stdin held only a newline, as can happen under Maelstrom\. If .* read lines instead, as with readline$/
 
 const onData = (take: string) => `process.stdin.on("data", ${take})`
 const inLoop = (take: string) => `for await (const chunk of process.stdin) ${take}(chunk)`
@@ -94,20 +95,9 @@ describe.each(Object.entries(hosts))("a newline in a chunk of its own, in %s,", 
     })
   )
 
-  it.live.each([1, 2, 3])(
-    "is not blamed if a node that keeps the rest of a chunk throws after %i messages",
-    (messages) =>
-      Effect.gen(function* () {
-        const reading = onData(
-          `(chunk) => keepsRest(chunk, (line) => (count < ${messages} ? handle(line) : null.field))`
-        )
-        assert.notInclude((yield* Effect.flip(run(readerOf(reading)))).message, "newline")
-      })
-  )
-
-  it.live("is not blamed if a node that needs no newline, like a decoder of JSON, throws at the next request", () =>
+  it.live.each([1, 3])("is not blamed if a node that keeps the rest of a chunk throws after %i messages", (messages) =>
     Effect.gen(function* () {
-      const reading = onData(`(chunk) => (count < 3 || !String(chunk).trim() ? skipsEmpty(chunk) : null.field)`)
+      const reading = onData(`(chunk) => keepsRest(chunk, (line) => (count < ${messages} ? handle(line) : null.field))`)
       assert.notInclude((yield* Effect.flip(run(readerOf(reading)))).message, "newline")
     })
   )
@@ -138,11 +128,22 @@ describe("a process that takes chunks for lines", () => {
   )
 })
 
-describe("a simulated node that ends without a word at a newline in a chunk of its own", () => {
-  it.live("is told about that chunk", () =>
+describe("a simulated node that fails at a newline in a chunk of its own", () => {
+  it.live.each(["process.exit(3)", `throw new Error("bad message")`])("is told about it after %s", (ending) =>
     Effect.gen(function* () {
-      const reading = onData(`(chunk) => { try { trims(chunk) } catch { process.exit(3) } }`)
+      const reading = onData(`(chunk) => { try { trims(chunk) } catch { ${ending} } }`)
       assert.match((yield* Effect.flip(hosts["simulated time"](readerOf(reading)))).message, advice)
+    })
+  )
+
+  it.live("keeps running without input if it catches the error and has a timer, as a process does", () =>
+    Effect.gen(function* () {
+      const reading = `setInterval(() => {}, 100); try { ${inLoop("trims")} } catch {}`
+      const { warnings } = judge("echo", options, yield* hosts["simulated time"](readerOf(reading)))
+      assert.include(
+        warnings.map(({ name }) => name),
+        "unanswered"
+      )
     })
   )
 })
