@@ -280,7 +280,8 @@ const receive = (answer: Answer, from?: number): void => {
     const mistake = slip ?? (isScript ? errorOfFailed(answer, editor.text()) : undefined)
     editor.mark(mistake)
     const said =
-      slip?.message ?? problem.replace(/^ended: /, "").replace(/, expected it to run until the test is over$/, "")
+      slip?.message ??
+      problem.replace(/^ended: /, "").replace(/, expected it to run until the test is over(?=$|\. )/, "")
     const places = [node && `on ${node}`, mistake?.line && `${node ? "" : "in "}line ${mistake.line}`]
     const where = places.filter(Boolean).join(", ")
     view.value = {
