@@ -34,18 +34,11 @@ export const make = (loop: EventLoop): Stdin => {
     return chunk
   }
 
-  // An error ends a loop over stdin, which closes the stream. If the program catches that error and has no timer, Node
-  // exits, whereas a guest would keep running without input. An uncaught error says more, so it gets a turn first.
+  // An error ends a loop over stdin, which closes the stream. A program that catches the error gets no more input.
   let wasNewlineApart = false
   stream.once("close", () => {
     if (wasNewlineApart) {
-      const release = loop.hold()
-      setImmediate(() => {
-        if (!loop.hasTimers()) {
-          loop.fail(new Unsupported("closed its stdin", "it has to read messages there until the test is over"))
-        }
-        release()
-      })
+      loop.endWithoutTimers(new Unsupported("closed its stdin", "it has to read messages there until the test is over"))
     }
   })
 

@@ -136,6 +136,15 @@ describe("a simulated node that fails at a newline in a chunk of its own", () =>
     })
   )
 
+  it.live.each(["setTimeout(() => {}, 600)", "setInterval(() => {}, 100).unref()"])(
+    "ends like a process if it catches the error, and no timer keeps it running: %s",
+    (timer) =>
+      Effect.gen(function* () {
+        const reading = `${timer}; try { ${inLoop("trims")} } catch (error) { console.error(error) }`
+        assert.match((yield* Effect.flip(hosts["simulated time"](readerOf(reading)))).message, advice)
+      })
+  )
+
   it.live("keeps running without input if it catches the error and has a timer, as a process does", () =>
     Effect.gen(function* () {
       const reading = `setInterval(() => {}, 100); try { ${inLoop("trims")} } catch {}`
