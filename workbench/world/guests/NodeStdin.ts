@@ -38,7 +38,7 @@ export const make = (loop: EventLoop): Stdin => {
   let wasNewlineApart = false
   stream.once("close", () => {
     if (wasNewlineApart) {
-      loop.endWithoutTimers(new Unsupported("closed its stdin", "it has to read messages there until the test is over"))
+      loop.endWithoutWork(new Unsupported("closed its stdin", "it has to read messages there until the test is over"))
     }
   })
 

@@ -156,3 +156,48 @@ describe("a simulated node that fails at a newline in a chunk of its own", () =>
     })
   )
 })
+
+describe.each(["simulated time", "a process"])("a loop over stdin that ends at such a newline, in %s,", (host) => {
+  /** A node that reads lines, fails at its second echo, and performs `cleanUp` before it does `last`. */
+  const failureAfter = (cleanUp: string, last: string) =>
+    Effect.flip(
+      hosts[host](
+        readerOf(`
+          import * as fs from "node:fs"
+          import { buffer } from "node:stream/consumers"
+          import { promisify } from "node:util"
+          import * as zlib from "node:zlib"
+          const file = ${JSON.stringify(host === "a process" ? write({ "node.log": "" }) : "node.log")}
+          try {
+            for await (const chunk of process.stdin) keepsRest(chunk, (line) => (count < 2 ? handle(line) : null.field))
+          } catch (error) {
+            ${cleanUp}
+            ${last}
+          }`)
+      )
+    )
+
+  const cleanUps = [
+    `await (await fs.promises.open(file, "a")).close()`,
+    `await fs.promises.writeFile(file, "text", { flush: true })`,
+    `await new Promise((done) => fs.createWriteStream(file).end("text", done))`,
+    `await promisify(fs.write)(2, "text\\n")`,
+    `await promisify(zlib.gzip)("text")`,
+    `await buffer(zlib.createGzip().end("text"))`,
+    `await crypto.subtle.digest("SHA-256", new Uint8Array(1e7))`,
+    `const sync = () => { for (let i = 0; i < 5; i++) fs.fsyncSync(fs.openSync(file, "a")) }
+     await new Promise((done) => { setTimeout(sync); setTimeout(done); sync() })`
+  ]
+
+  it.live.each(cleanUps)("shows the node's own error after %s", (cleanUp) =>
+    Effect.gen(function* () {
+      assert.include(JSON.stringify(yield* failureAfter(cleanUp, "throw error")), "TypeError: Cannot read")
+    })
+  )
+
+  it.live.each(cleanUps)("ends the node after %s", (cleanUp) =>
+    Effect.gen(function* () {
+      assert.match((yield* failureAfter(cleanUp, "")).message, /closed its stdin|exited with code 0/)
+    })
+  )
+})
