@@ -48,12 +48,7 @@ export { StorageError } from "./services/storage/StorageError.ts"
 
 // Programs that run a node, in a process or in a test
 export * as NodeProgram from "./services/node/NodeProgram.ts"
-export * as NodeRuntime from "./services/namespaces/NodeRuntime.ts"
-export * as TestNode from "./services/node/TestNode.ts"
-export {
-  type TestBody,
-  type TestPeer,
-  type TestPeers,
-  TestTransport,
-  Transport
-} from "./services/transport/Transport.ts"
+export * as NodeRuntime from "./services/node/NodeRuntime.ts"
+export * as TestNode from "./services/testing/TestNode.ts"
+export { type TestBody, type TestPeer, type TestPeers, TestTransport } from "./services/testing/TestTransport.ts"
+export { Transport } from "./services/transport/Transport.ts"

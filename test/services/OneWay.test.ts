@@ -7,7 +7,7 @@ import { Node } from "../../src/services/Node.ts"
 import * as LogRecorder from "../support/services/LogRecorder.ts"
 import { isError } from "../support/services/replies.ts"
 import { echo } from "../support/services/testChallenges.ts"
-import type { Options } from "../../src/services/node/TestNode.ts"
+import type { Options } from "../../src/services/testing/TestNode.ts"
 import * as TestNode from "../support/services/TestNode.ts"
 import { settle } from "../support/services/settle.ts"
 

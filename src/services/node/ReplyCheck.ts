@@ -3,7 +3,7 @@
  * compiler nor the schema refuses such a result. It is only a warning, because a working handler may end in a fork.
  */
 import { Effect, Exit, Fiber } from "effect"
-import { TestHooks } from "../TestHooks.ts"
+import { TestHooks } from "../testing/TestHooks.ts"
 
 /** A result that must not be sent to a client. A fiber, for example, holds all services of the node. */
 export interface Mistake {

@@ -2,7 +2,7 @@
 import { Context, Deferred, Effect, Layer, type Scope } from "effect"
 import * as NodeProgram from "../../../src/services/node/NodeProgram.ts"
 import type { Services } from "../../../src/services/node/NodeProgram.ts"
-import * as Public from "../../../src/services/node/TestNode.ts"
+import * as Public from "../../../src/services/testing/TestNode.ts"
 import { defaultLimits, makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 export type TestNode<E = never> = Public.TestNode<E>

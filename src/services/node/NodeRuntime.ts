@@ -1,7 +1,7 @@
 /** Runs a node as the main program of a Node.js process. Only this module needs the package `@effect/platform-node`. */
 import type { Layer } from "effect"
 import type { Node } from "../Node.ts"
-import type { NodeLayer, Stores } from "../node/NodeProgram.ts"
+import type { NodeLayer, Stores } from "./NodeProgram.ts"
 
 /**
  * Runs a node on this process's stdin and stdout until its input ends, as Maelstrom and `glomers test --bin` expect it.
@@ -16,7 +16,7 @@ import type { NodeLayer, Stores } from "../node/NodeProgram.ts"
  */
 export const runMain = <E>(behaviour: NodeLayer<E>, stores?: Layer.Layer<Stores, never, Node>): void => {
   // Loaded on demand, so that tests of nodes do not need the platform.
-  void Promise.all([import("../node/NodeProcess.ts"), import("../node/DiskFlags.ts")]).then(([program, flags]) =>
+  void Promise.all([import("./NodeProcess.ts"), import("./DiskFlags.ts")]).then(([program, flags]) =>
     program.runMain(behaviour, stores, flags.layer(process.argv.slice(2)))
   )
 }

@@ -1,7 +1,7 @@
 /** The disk of a node in a test. It is kept in memory, takes no time, and loses in a crash what was not synced. */
 import { Effect, FileSystem, Layer } from "effect"
-import { Storage } from "./Storage.ts"
-import type { StorageError } from "./StorageError.ts"
+import { Storage } from "../storage/Storage.ts"
+import type { StorageError } from "../storage/StorageError.ts"
 
 export interface MemoryDisk {
   readonly storage: Layer.Layer<Storage, StorageError>
