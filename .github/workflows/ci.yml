@@ -26,7 +26,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          # The tests of upgrades build earlier releases from their commits.
+          # The test of an upgrade builds the last release from its commit.
           fetch-depth: 0
           persist-credentials: false
       # The oldest Node that README promises. The tests themselves run on the Node 24 that `npm ci` installs.
