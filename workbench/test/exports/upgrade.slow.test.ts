@@ -30,7 +30,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("a project from `init` 
         yield* run(tools, "npm", ...install, yield* packCommit(lastRelease))
         yield* run(tools, "node_modules/.bin/glomers", "init", "1", project, "--lang", "ts")
         yield* run(project, "npm", ...install)
-        const glomers = (line: string) => run(project, "npx", "--no", "glomers", ...line.split(" "))
+        const glomers = (line: string) => run(project, "npx", "--no", "--", "glomers", ...line.split(" "))
         yield* glomers("test 1 --bin ./main.ts --simulated --time-limit 1")
         assert.notInclude(yield* glomers("--version"), manifest.version)
 
