@@ -96,7 +96,7 @@ const fromFlags = Effect.fnUntraced(function* (file: string, words: ReadonlyArra
   return yield* Effect.gen(function* () {
     const named = { ...texts, node: all("--node", "-n"), "nodes-file": [] }
     const { strict, ...flags } = yield* Flags.parse(parameters, named)
-    const names = yield* NodeFlags.names(flags)
+    const names = yield* NodeFlags.joined(flags)
     return {
       workload: last("--workload", "-w")[0] ?? defaultOfMaelstrom,
       nodeNames: Option.isNone(names) && Option.isNone(flags.nodeCount) ? Option.some(defaultNodes) : names,

@@ -42,6 +42,9 @@ export const parsable = (args: Arguments): Arguments => lastOfEach(explicit(pass
 /** Editors turn the hyphens of a flag into dashes, and command lines are copied from them: `–-nemesis`, `—rate`. */
 const withHyphens = (arg: string): string => arg.replace(/^(?:[–—][-–]?|-[–—])(?=[a-z])/, arg.length === 2 ? "-" : "--")
 
+/** The arguments before `--`, with hyphens for the dashes of flags. */
+export const own = (args: Arguments): Arguments => args.slice(0, endOf(args)).map(withHyphens)
+
 /** Maps the arguments before `--`. */
 const mapOwn = (args: Arguments, change: (arg: string) => string): Arguments =>
   args.map((arg, index) => (index < endOf(args) ? change(arg) : arg))

@@ -31,11 +31,28 @@ export interface NodeFlags extends Pick<Command.Command.Config.Infer<typeof node
 }
 
 /**
+ * The {@link joined} names for a new test or verdict. Also fails with `CannotRun` if the only given name is a number,
+ * because `--nodes 3` means three nodes in the commands for clusters.
+ */
+export const names = (
+  flags: NodeFlags,
+  listed: ReadonlyArray<string> = []
+): Effect.Effect<Option.Option<ReadonlyArray<NodeId>>, CannotRun> => {
+  const ofNodes = Option.isSome(flags.nodeCount) ? [] : Option.getOrElse(flags.nodes, () => [])
+  const [first = "", ...others] = [...listed, ...ofNodes, ...flags.node]
+  return others.length === 0 && /^\d+$/.test(first)
+    ? Effect.fail(
+        cannotRun(`${first} would be the name of one node: to set the number of nodes, use --node-count ${first}`)
+      )
+    : joined(flags, listed)
+}
+
+/**
  * Returns the given names: those `listed` in a file, then those of `--nodes` (or default names, if `--node-count` is
  * given), then each `--node`. Returns none if only `--node-count` is given. Fails with `CannotRun` if a name is
  * invalid, or if there are too many.
  */
-export const names = (
+export const joined = (
   { node, nodeCount, nodes }: NodeFlags,
   listed: ReadonlyArray<string> = []
 ): Effect.Effect<Option.Option<ReadonlyArray<NodeId>>, CannotRun> => {

@@ -33,6 +33,15 @@ layer(services, { excludeTestServices: true, timeout: "60 seconds" })("a command
     })
   )
 
+  it.effect.each(["test", "shrink", "sweep --seeds 1..2"])("of %s keeps a second fault from the program", (command) =>
+    Effect.gen(function* () {
+      const line = `${command} -w echo --bin ${echo} --time-limit 1 --nemesis partition crash`
+      const { code, stderr } = yield* run([...line.split(" "), "--out", yield* temporaryDirectory])
+      assert.strictEqual(code, 2)
+      assert.include(stderr, "--nemesis partition,crash")
+    })
+  )
+
   it.effect("reports the flag that turns off the limits of a challenge", () =>
     Effect.gen(function* () {
       const { stderr } = yield* test("3d --node-count 2 --time-limit 1 --json")
