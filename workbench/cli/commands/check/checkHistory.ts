@@ -69,13 +69,11 @@ const aboutInitialValue = ({ anomalies }: TestReport.TestReport): ReadonlyArray<
     ? ["no operation wrote 0 before that value was found: if the register begins with 0, add --initial-value 0"]
     : []
 
-/** What the verdict about a `history.txt` rests on, if the workload ends with final operations. */
+/** What a strict verdict about a `history.txt` leaves out. The final reads of a counter follow from its history. */
 const aboutText = ({ added, finalGenerator }: AnyWorkload, strict: boolean): ReadonlyArray<string> =>
-  added !== undefined
-    ? ["this format does not mark final reads, so each process's last read after all additions counts as one"]
-    : finalGenerator === undefined || !strict
-      ? []
-      : ["this format does not mark final operations, so --strict cannot check them as such"]
+  added !== undefined || finalGenerator === undefined || !strict
+    ? []
+    : ["this format does not mark final operations, so --strict cannot check them as such"]
 
 /** If a node has ended, Maelstrom writes the history and no results. That history may look valid. */
 const requireNoEndedNode = Effect.fnUntraced(function* (run: StoredRun.StoredRun) {

@@ -51,7 +51,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers check", (it) =
 
   it.effect("concludes that two processes used one node only if the nodes are given", () =>
     Effect.gen(function* () {
-      const history = counter("1 ok add 3", "0 ok read 3", "5 ok read 0")
+      const history = counter("1 ok add 3", "0 ok read 3", "5 ok read 0", "1 ok read 3 true")
       assert.notInclude((yield* strictly(history)).stdout, "went-back")
       assert.include((yield* strictly(history, "--node-count", "5")).stdout, "went-back: n0 returned 0 after")
     })
@@ -154,12 +154,62 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers check", (it) =
     })
   )
 
-  it.effect("judges the last reads of a counter in history.txt as final, and says so", () =>
+  it.effect.each([
+    { operations: ["0 add 2", "1 read 0"], code: 1 },
+    { operations: ["0 add 2", "1 read 2"], code: 0 },
+    { operations: ["0 add 2", "1 read 0", "1 read 2"], code: 0 },
+    { operations: ["0 add 2", "1 read 2", "2 read 0"], code: 1 },
+    { operations: ["0 add 2", "1 read 0", "0 add 1"], code: 0 }
+  ])("judges the last reads of a counter as final in every format, and says so: $operations", ({ code, operations }) =>
     Effect.gen(function* () {
-      const lines = "0\t:invoke\t:add\t2\n0\t:ok\t:add\t2\n1\t:invoke\t:read\tnil\n1\t:ok\t:read\t0\n"
-      const { code, stderr } = yield* check("history.txt", lines, "-w", "g-counter")
-      assert.strictEqual(code, 1)
-      assert.include(stderr, "does not mark final reads")
+      const entries = operations
+        .map((operation) => operation.split(" "))
+        .flatMap(([process, f, value]) => [
+          { process, type: "invoke", f, value: f === "add" ? value : undefined },
+          { process, type: "ok", f, value }
+        ])
+      const formats: Record<string, (entry: (typeof entries)[number]) => string> = {
+        "history.txt": ({ f, process, type, value = "nil" }) => `${process}\t:${type}\t:${f}\t${value}\n`,
+        "history.edn": ({ f, process, type, value = "nil" }) =>
+          `{:process ${process} :type :${type} :f :${f} :value ${value}}\n`,
+        "history.jsonl": ({ f, process, type, value = "null" }) =>
+          `{"process":${process},"type":"${type}","f":"${f}","value":${value}}\n`
+      }
+      for (const [name, line] of Object.entries(formats)) {
+        for (const workload of ["g-counter", "pn-counter"]) {
+          const checked = yield* check(name, entries.map(line).join(""), "-w", workload)
+          assert.strictEqual(checked.code, code, name)
+          assert.include(checked.stderr, "marks no read as final", name)
+        }
+      }
+    })
+  )
+
+  it.effect("judges no further read of a counter as final if the history marks one", () =>
+    Effect.gen(function* () {
+      const history = counter("0 ok add 2", "1 ok read 0", "2 ok read 2 true")
+      assert.deepInclude(yield* check("counter.edn", history, "-w", "g-counter"), { code: 0, stderr: "" })
+    })
+  )
+
+  it.effect("judges no read of a counter as final in a run of glomers that had no final reads", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      const operations = [
+        { time: 500_000_000, client: 0, f: "add", value: 2 },
+        { time: 600_000_000, client: 1, f: "read", value: null }
+      ]
+      const faults = [
+        "--interventions",
+        "0 cut n0 n1, 1 crash-for-good n0, 1 crash-for-good n1",
+        "--operations",
+        JSON.stringify(operations)
+      ]
+      const flags = ["--strategy", "crdt", "--node-count", "2", "--time-limit", "2", "--no-shrink", "--out", out]
+      const tested = yield* withoutThreads(out)(invoke(["test", "4", ...flags, ...faults, "--json"]))
+      const checked = yield* invoke(["check", `${out}/latest`, "--json"])
+      assert.deepStrictEqual(JSON.parse(tested.stdout).results.workload["final-reads"], [])
+      assert.deepStrictEqual(JSON.parse(checked.stdout).results, JSON.parse(tested.stdout).results)
     })
   )
 
