@@ -1,7 +1,7 @@
 /** Lets plans run programs and clusters: in simulated time, as processes, or on a NATS server. */
-import { Effect, type FileSystem, Option, type Path } from "effect"
-import type { ChildProcessSpawner } from "effect/process/ChildProcessSpawner"
-import { cannotRun } from "../../plan/CannotRun.ts"
+import { Effect, FileSystem, Option, type Path } from "effect"
+import { ChildProcess, ChildProcessSpawner } from "effect/process"
+import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import { Programs } from "../../plan/execute.ts"
 import type { TestPlan } from "../../plan/TestPlan.ts"
 import { Nats } from "../../nats/Nats.ts"
@@ -10,10 +10,17 @@ import * as ProcessTest from "../../run/ProcessTest.ts"
 import * as SimulatedTest from "../../run/SimulatedTest.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 
-/** Where the stderr of processes goes. Otherwise it is part of the record. */
-type Logs = Pick<ProcessTest.Program, "logDirectory" | "logStderr">
+/** The surroundings of processes. Without `logDirectory`, their stderr is part of the record. */
+interface Surroundings extends Pick<ProcessTest.Program, "logDirectory" | "logStderr"> {
+  /** Whether each run has a new working directory. */
+  readonly isolated?: boolean | undefined
+}
 
-const run = Effect.fnUntraced(function* <E>(plan: TestPlan, setting: SimulatedTest.Controls<E>, logs: Logs) {
+const run = Effect.fnUntraced(function* <E>(
+  plan: TestPlan,
+  setting: SimulatedTest.Controls<E>,
+  { isolated = false, ...logs }: Surroundings
+) {
   const { nodes, options } = plan
   const workload = workloads[plan.workload]
   if (nodes.kind === "guest") {
@@ -23,7 +30,8 @@ const run = Effect.fnUntraced(function* <E>(plan: TestPlan, setting: SimulatedTe
     return { ...record, ...(missedRaces && { missedRaces }), ...(missedRaces === "threads" && { hasThreads: true }) }
   }
   if (nodes.kind === "process") {
-    const record = yield* ProcessTest.run({ bin: nodes.bin, args: nodes.args, ...logs }, workload, options, setting)
+    const test = ProcessTest.run({ bin: nodes.bin, args: nodes.args, ...logs }, workload, options, setting)
+    const record = yield* isolated ? inNewDirectory(test) : test
     return logs.logDirectory === undefined ? record : { ...record, logs: {}, storedLogs: record.logs }
   }
   const nats = yield* Effect.serviceOption(Nats)
@@ -34,12 +42,22 @@ const run = Effect.fnUntraced(function* <E>(plan: TestPlan, setting: SimulatedTe
   return yield* ClusterTest.run(plan, nodes, setting).pipe(Effect.provideService(Nats, nats.value))
 })
 
+/** Starts all processes of an effect in an empty working directory, which is removed afterwards. */
+const inNewDirectory = Effect.fnUntraced(function* <A, E, R>(effect: Effect.Effect<A, E, R>) {
+  const directory = yield* Effect.mapError((yield* FileSystem.FileSystem).makeTempDirectoryScoped(), CannotRun.because)
+  const { spawn } = yield* ChildProcessSpawner.ChildProcessSpawner
+  const spawner = ChildProcessSpawner.make((command) => spawn(ChildProcess.setCwd(command, directory)))
+  return yield* Effect.provideService(effect, ChildProcessSpawner.ChildProcessSpawner, spawner)
+}, Effect.scoped)
+
 /** Provides `Programs` to an effect that executes plans. */
 export const withPrograms: {
-  (logs: Logs): <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R | Services>
-} = (logs) => (effect) =>
+  (surroundings: Surroundings): <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R | Services>
+} = (surroundings) => (effect) =>
   Effect.flatMap(Effect.context<Services>(), (context) =>
-    Effect.provideService(effect, Programs, (plan, setting) => Effect.provideContext(run(plan, setting, logs), context))
+    Effect.provideService(effect, Programs, (plan, setting) =>
+      Effect.provideContext(run(plan, setting, surroundings), context)
+    )
   )
 
-type Services = ChildProcessSpawner | FileSystem.FileSystem | Path.Path
+type Services = ChildProcessSpawner.ChildProcessSpawner | FileSystem.FileSystem | Path.Path

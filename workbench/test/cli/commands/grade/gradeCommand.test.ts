@@ -1,6 +1,8 @@
 import { assert } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
+import { relative } from "node:path"
 import { describeProgram } from "../../../support/cli/Bundle.ts"
+import { parsed } from "../../../support/cli/Printed.ts"
 import { run } from "../../../support/cli/Process.ts"
 
 /** A node that answers each echo with the value of `answer`, an expression of JavaScript. */
@@ -78,6 +80,29 @@ describeProgram("glomers grade", (it) => {
         assert.match(other.stdout, /^ben-node\.mjs +0 of 3 /m)
         assert.match(other.stdout, /^node\.mjs +0 of 3 /m)
       })
+  )
+
+  it.effect("starts each run of processes in a new working directory, and removes it afterwards", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* fileSystem.makeTempDirectoryScoped()
+      const program = `#!${process.execPath}
+        import { appendFileSync, readdirSync, writeFileSync } from "node:fs"
+        appendFileSync("${folder}/seen", JSON.stringify({ directory: process.cwd(), found: readdirSync(".") }) + "\\n")
+        writeFileSync("left-behind", "")
+        ${echo("body.echo")}`
+      const files = ["ada.mjs", "ben.mjs"].map((name) => relative(".", `${folder}/${name}`))
+      yield* Effect.forEach(files, (file) => fileSystem.writeFileString(file, program, { mode: 0o755 }))
+      const flags = ["--seeds", "1..2", "--time-limit", "0.5", "--rate", "20", "--out", `${folder}/grades`]
+      const { stdout } = yield* run(["grade", "1", ...files, ...flags])
+      assert.match(stdout, /^ada\.mjs +2 of 2\nben\.mjs +2 of 2$/m)
+      const seen = parsed(yield* fileSystem.readFileString(`${folder}/seen`))
+      assert.lengthOf(seen, 4)
+      for (const { directory, found } of seen) {
+        assert.deepStrictEqual(found, [])
+        assert.isFalse(yield* fileSystem.exists(directory))
+      }
+    })
   )
 
   it.effect("grades a program alike after other programs have changed the classes of Node", () =>
