@@ -14,7 +14,7 @@ export interface Reaction {
   readonly position: number
   readonly changes: ReadonlyArray<Change>
   readonly logged: ReadonlyArray<string>
-  /** The ids of the messages that the node got from its stdin, if it may get them late or several at once. */
+  /** The ids of the messages that the node got from its stdin. It may get them late, or several at once. */
   readonly read?: ReadonlyArray<number>
 }
 

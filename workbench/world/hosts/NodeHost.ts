@@ -101,6 +101,9 @@ export interface RunningNode {
   /** The races that the node's race detector has reported so far. Only for programs. */
   readonly races?: Effect.Effect<ReadonlyArray<Race>>
 
+  /** The ids of the messages that have reached the node's stdin in two chunks, see `Splits`. Only for programs. */
+  readonly splitIds?: ReadonlyArray<number>
+
   /** Describes missing or incomplete output, as the end of a sentence about the node. Only for programs. */
   readonly complaint?: Effect.Effect<string | undefined>
 }

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Schema } from "effect"
 import { vi } from "vitest"
 import * as Rpc from "../../../../src/protocol/Rpc.ts"
-import type { Machine, Program } from "../../../world/guests/Guest.ts"
+import { type Machine, type Program, splitLines } from "../../../world/guests/Guest.ts"
 import * as Limits from "../../../world/guests/Limits.ts"
 import * as Simulation from "../../../run/Simulation.ts"
 
@@ -14,7 +14,7 @@ const millisOf = (machine: Machine) => Number(machine.monotonicNanos()) / 1e6 - 
 const guest =
   (ways: Readonly<Record<string, (machine: Machine) => void>> = {}): Program =>
   (machine) => ({
-    deliver: (line) => {
+    deliver: splitLines((line) => {
       const { body, dest, src } = JSON.parse(line)
       machine.busy()
       const atMillis = millisOf(machine)
@@ -26,7 +26,7 @@ const guest =
         machine.end((error as Error).message)
       }
       machine.idle()
-    },
+    }),
     kill: () => {}
   })
 

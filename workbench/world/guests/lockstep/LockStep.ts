@@ -95,14 +95,14 @@ const start = (
       machine.idle()
     })
   }
-  const deliver = (lines: string) => {
+  const deliver = (chunk: string) => {
     if (input === undefined) {
       takeTurn(() => {
         connection!.send(clocks(), input!)
         input = undefined
       })
     }
-    input = (input ?? "") + lines
+    input = (input ?? "") + chunk
   }
 
   const shorten = makeShortener()
