@@ -58,8 +58,8 @@ const reservedKeys = ["type", "msg_id", "in_reply_to"] as const
 const isMessageId = Schema.is(MessageId)
 
 /**
- * Whether a payload's schema names a field. A struct without fields keeps all keys of a body, so a payload that is
- * passed on may have the reserved keys although its schema does not name them.
+ * Whether a payload's schema names a field. A record keeps all keys of a body, so a payload that is passed on may have
+ * the reserved keys although its schema does not name them.
  */
 export const hasField = (schema: Schema.Top, key: string): boolean => {
   const encoded = SchemaAST.toEncoded(schema.ast)

@@ -14,8 +14,8 @@ import { Schema } from "effect"
 
 /**
  * A call named `type`. `request` and `reply` are the payloads: the body without the reserved keys (`type`, `msg_id`,
- * `in_reply_to`). Keys that the schemas do not name are ignored, except that a request or a reply without fields keeps
- * all keys of its body, including the reserved keys.
+ * `in_reply_to`). Keys that the schemas do not name are never sent. The receiver ignores such keys too, except that a
+ * request or a reply without fields is decoded as the whole body.
  */
 export interface Rpc<
   Type extends string = string,

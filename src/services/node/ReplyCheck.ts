@@ -5,25 +5,25 @@
 import { Effect, Exit, Fiber } from "effect"
 import { TestHooks } from "../testing/TestHooks.ts"
 
-/** A result that must not be sent to a client. A fiber, for example, holds all services of the node. */
+/** The kind of a result that suggests unfinished work, and the advice for it. */
 export interface Mistake {
   readonly returned: string
   readonly remedy: string
 }
 
-/** Checks an encoded reply. A schema with fields has made a plain object of it, which is never a mistake. */
-export const mistakeIn = (payload: unknown): Mistake | undefined => {
-  if (payload instanceof Error || (Exit.isExit(payload) && Exit.isFailure(payload))) {
+/** Checks the result of a handler whose reply has no fields. */
+export const mistakeIn = (result: unknown): Mistake | undefined => {
+  if (result instanceof Error || (Exit.isExit(result) && Exit.isFailure(result))) {
     return { returned: "an error", remedy: "fail with `yield*`" }
   }
-  if (Fiber.isFiber(payload)) {
+  if (Fiber.isFiber(result)) {
     return { returned: "a fiber", remedy: "wait with `Fiber.join`" }
   }
-  if (payload instanceof Promise) {
+  if (result instanceof Promise) {
     return { returned: "a promise", remedy: "wait with `Effect.promise`" }
   }
   // A successful `Exit` is an effect too, but it has no work left.
-  return Effect.isEffect(payload) && !Exit.isExit(payload)
+  return Effect.isEffect(result) && !Exit.isExit(result)
     ? { returned: "an effect", remedy: "run it with `yield*`" }
     : undefined
 }

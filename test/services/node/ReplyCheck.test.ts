@@ -1,7 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Schema } from "effect"
-import { Rpc, RpcError, Rpcs, TestNode } from "../../../src/index.ts"
+import { Effect, Exit, Option, Schema } from "effect"
+import { Node, OneWay, Rpc, RpcError, Rpcs, TestNode } from "../../../src/index.ts"
 import { warnings } from "../../support/warnings.ts"
+
+const mebi = "x".repeat(2 ** 20)
 
 const abort = new RpcError.Abort({ text: "expired" })
 
@@ -34,6 +36,36 @@ describe("a handler", () => {
 
   it.effect("may end in the Exit of a success", () =>
     Effect.map(outcomeOf(Effect.exit(Effect.void)), ({ printed }) => assert.isEmpty(printed))
+  )
+
+  it.effect.each([
+    { result: { name: "ann", secret: "pw" }, reply: {}, sent: {} },
+    { result: { name: "ann", secret: "pw" }, reply: { name: Schema.String }, sent: { name: "ann" } },
+    { result: { secret: "pw" }, reply: { name: Schema.optionalKey(Schema.String) }, sent: {} },
+    { result: Option.some({ secret: "pw" }), reply: {}, sent: {} },
+    { result: Exit.succeed({ secret: "pw" }), reply: {}, sent: {} },
+    { result: { secrets: Array.from({ length: 100 }, () => mebi) }, reply: {}, sent: {} }
+  ])("replies with only the declared fields of its result, case %#", ({ reply, result, sent }) =>
+    Effect.map(outcomeOf(Effect.succeed(result), reply), (outcome) =>
+      assert.deepStrictEqual(outcome, { fields: [sent, sent, sent, sent], printed: [] })
+    )
+  )
+
+  it.effect("passes only the declared fields on to a peer", () =>
+    Effect.gen(function* () {
+      const [Touch, Touched] = [Rpc.make("touch"), OneWay.make("touched", {})]
+      const passOn = Node.serve(Touch, (request) =>
+        Node.use((node) => Effect.andThen(node.send(Touched, "n1", request), node.call(Touch, "n1", request)))
+      )
+      const peers = { n1: () => Effect.succeed({ type: "touch_ok", secret: "of n1" }) }
+      const node = yield* TestNode.start(passOn, { nodeIds: ["n0", "n1"], peers })
+      assert.strictEqual((yield* node.ask({ type: "touch", secret: "of c1" })).type, "touch_ok")
+      assert.includeMembers(
+        node.sent.map(({ body }) => body.type),
+        ["touched", "touch", "touch_ok"]
+      )
+      assert.notInclude(JSON.stringify(node.sent), "secret")
+    })
   )
 
   it.effect("may take the declared fields of its reply from an error", () =>

@@ -30,7 +30,7 @@ export const callNode = (input: Input<typeof parameters>) =>
     )
     const client = yield* NatsNode.makeClient(cluster)
     const reply = yield* Effect.mapError(client.call(rpc, node, payload), (error) => cannotRun(describe(node, error)))
-    // A reply without fields of its own is decoded as the whole body.
+    // The reply of a bridged node is decoded as the whole body.
     yield* Console.log(JSON.stringify(payloadOf(encoder(rpc.reply)(reply))))
   }).pipe(Effect.scoped, NatsFlags.connected(input.transport, input.login))
 
