@@ -1,5 +1,6 @@
 /** JSON: schemas of the values that a message may contain, and a parser that does not round long integers. */
 import { Schema } from "effect"
+import * as JsonParser from "./JsonParser.ts"
 import { isPlain } from "./JsonText.ts"
 import { maxJsonDepth, maxValueDepth } from "./Limits.ts"
 
@@ -135,8 +136,8 @@ export interface RawNumber {
 export const isRawNumber = (value: unknown): value is RawNumber => json.isRawJSON?.(value) ?? false
 
 /**
- * `JSON.parse` that rounds no integer, so two different values never become equal. Throws a `SyntaxError` as
- * `JSON.parse` does. It is the inverse of `JSON.stringify`.
+ * `JSON.parse` that rounds no integer and confuses no names, so two different values never become equal. Throws a
+ * `SyntaxError` as `JSON.parse` does. It is the inverse of `JSON.stringify`.
  *
  * An integer of more than 53 bits stays a plain number if that number prints with the same digits, as 10^16 does. Any
  * other becomes raw JSON (https://github.com/tc39/proposal-json-parse-with-source), which `JSON.stringify` writes back
@@ -145,12 +146,12 @@ export const isRawNumber = (value: unknown): value is RawNumber => json.isRawJSO
 export const parseJson = (text: string): unknown => {
   // A reviver makes parsing several times slower, and hardly any text contains an integer that would be rounded.
   if (!mayContainLongInteger.test(text)) {
-    return json.parse(text)
+    return JsonParser.parse(text)
   }
   const { rawJSON } = json
   return rawJSON === undefined
-    ? json.parse(withoutRoundedIntegers(text))
-    : json.parse(text, (_key, value, { source }) =>
+    ? JsonParser.parse(withoutRoundedIntegers(text))
+    : JsonParser.parse(text, (_key, value, { source = "" }) =>
         typeof value === "number" && !Number.isSafeInteger(value) && isRounded(source) ? rawJSON(source) : value
       )
 }
@@ -171,7 +172,6 @@ const withoutRoundedIntegers = (text: string): string => {
 
 /** `JSON` with the additions of Node 21, which TypeScript does not declare yet. */
 const json = JSON as unknown as {
-  parse(text: string, reviver?: (key: string, value: unknown, context: { readonly source: string }) => unknown): unknown
   readonly rawJSON?: (text: string) => RawNumber
   readonly isRawJSON?: (value: unknown) => boolean
 }

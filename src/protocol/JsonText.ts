@@ -31,7 +31,8 @@ export const sizeOf = (text: string): Size => {
   return { depth, values }
 }
 
-const endOfString = (text: string, start: number): number => {
+/** The position of the quote that ends the string which begins at `start`. */
+export const endOfString = (text: string, start: number): number => {
   let at = start + 1
   while (at < text.length && text[at] !== '"') {
     at += text[at] === "\\" ? 2 : 1

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Predicate, Record, Schema } from "effect"
 import { emptyOutline, estimateLength, isLongerThan, outline, sizeOf } from "../../src/protocol/JsonText.ts"
-import { anyJson } from "../support/protocol/parsable.ts"
+import { anyJson } from "../support/protocol/anyJson.ts"
 
 const itemsOf = (value: unknown): ReadonlyArray<unknown> =>
   Predicate.isObjectOrArray(value) ? Object.values(value) : []

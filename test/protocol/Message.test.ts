@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
+import { parseJson } from "../../src/protocol/Json.ts"
 import { Body, Message } from "../../src/protocol/Message.ts"
 import { arbitraryMessage } from "../support/protocol/arbitraryMessage.ts"
 
@@ -11,7 +12,7 @@ describe("Message", () => {
     Effect.gen(function* () {
       assert.deepStrictEqual(decode(message), message)
       const line = JSON.stringify(yield* Schema.encodeEffect(Message)(message))
-      assert.deepStrictEqual(decode(JSON.parse(line)), message)
+      assert.deepStrictEqual(decode(parseJson(line)), message)
     })
   )
 

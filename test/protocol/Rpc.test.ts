@@ -1,13 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Schema } from "effect"
+import { parseJson } from "../../src/protocol/Json.ts"
 import { Init } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Rpc from "../../src/protocol/Rpc.ts"
 import { allRpcs } from "../support/protocol/allRpcs.ts"
-import { parsable } from "../support/protocol/parsable.ts"
 
 /** The same value, except that JSON knows no -0. */
-const throughJsonText = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
+const throughJsonText = (value: unknown): unknown => parseJson(JSON.stringify(value))
 
 /** A value that no generator finds by chance: an identity whose list contains its own node. */
 const identity = Arbitrary.map(
@@ -16,7 +16,7 @@ const identity = Arbitrary.map(
 )
 
 const arbitraryOf = (schema: Schema.Codec<unknown, unknown>): Arbitrary.Arbitrary<unknown> =>
-  schema === Init.request ? identity : parsable(Arbitrary.schema(schema))
+  schema === Init.request ? identity : Arbitrary.schema(schema)
 
 describe("Rpc", () => {
   for (const [name, rpc] of Object.entries(allRpcs)) {

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Schema } from "effect"
 import { readFileSync } from "node:fs"
+import { parseJson } from "../../src/protocol/Json.ts"
 import { CustomError, ErrorBody, fromBody, RpcError, toBody } from "../../src/protocol/RpcError.ts"
-import { parsable } from "../support/protocol/parsable.ts"
 
 /** The table of Maelstrom's `doc/protocol.md`, "Errors": code, name, and whether it is definite. */
 const table = [
@@ -78,12 +78,12 @@ describe("RpcError", () => {
 
   it.effect.prop(
     "survives being encoded, written as JSON and decoded as a schema",
-    [parsable(Arbitrary.schema(RpcError))],
+    [Arbitrary.schema(RpcError)],
     ([error]) =>
       Effect.gen(function* () {
         const encoded = yield* Schema.encodeEffect(RpcError)(error)
         const text = JSON.stringify(encoded)
-        const decoded = yield* Schema.decodeUnknownEffect(RpcError)(JSON.parse(text))
+        const decoded = yield* Schema.decodeUnknownEffect(RpcError)(parseJson(text))
         assert.strictEqual(decoded._tag, error._tag)
         assert.strictEqual(JSON.stringify(yield* Schema.encodeEffect(RpcError)(decoded)), text)
       })

@@ -4,9 +4,9 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Exit, Result, Schema, SchemaGetter } from "effect"
+import { parseJson } from "../../src/protocol/Json.ts"
 import * as JsonCodec from "../../src/protocol/JsonCodec.ts"
 import * as FoldCodec from "../../src/services/shared/FoldCodec.ts"
-import { isParsable } from "../support/protocol/parsable.ts"
 import { shown } from "../support/protocol/shown.ts"
 
 type AnySchema = Schema.Codec<any, any>
@@ -74,7 +74,7 @@ const exceptions: Record<string, { readonly fault: RegExp; applies(sample: Case)
   }
 }
 
-const throughText = (json: unknown) => JSON.parse(JSON.stringify(json))
+const throughText = (json: unknown) => parseJson(JSON.stringify(json))
 
 /** Returns the value as a request carries it. Fails if Effect cannot encode or decode it. */
 const throughRequest = (codec: AnySchema, value: unknown) =>
@@ -103,7 +103,7 @@ const faultOf = (schema: AnySchema, value: unknown, expected: ReadonlyArray<stri
 const valuesOf = (schema: AnySchema, name: string) => {
   const options = { count: 8, size: 4, seed: `${process.env["PROPERTY_SEED"] ?? "1"} ${name}` }
   const exit = Effect.runSyncExit(Effect.suspend(() => Arbitrary.sampleEffect(Arbitrary.schema(schema), options)))
-  return Exit.isSuccess(exit) ? exit.value.filter(isParsable) : []
+  return Exit.isSuccess(exit) ? exit.value : []
 }
 
 describe("a fold returns the values of every schema of Effect unchanged, or as a request does:", () => {

@@ -10,6 +10,7 @@
  */
 import { Effect, Predicate, Result, Schema, SchemaGetter, SchemaIssue } from "effect"
 import type { RawNumber } from "../../src/protocol/Json.ts"
+import * as JsonParser from "../../src/protocol/JsonParser.ts"
 
 /**
  * A number that only its JSON text represents exactly: a float without a fraction in canonical form (`3.0`), a large
@@ -19,10 +20,6 @@ export type ExactNumber = RawNumber
 
 declare global {
   interface JSON {
-    parse(
-      text: string,
-      reviver: (key: string, value: unknown, context: { readonly source?: string }) => unknown
-    ): unknown
     rawJSON(text: string): RawNumber
     isRawJSON(value: unknown): value is RawNumber
   }
@@ -37,12 +34,12 @@ export const toInteger = (value: unknown): unknown =>
 /** `JSON.parse` with exact numbers. Throws a `SyntaxError` like `JSON.parse`. */
 export const parse = (text: string): unknown =>
   // A reviver makes parsing several times slower, and very few texts contain such a number.
-  mayHoldExactNumber.test(text) ? JSON.parse(text, revive) : JSON.parse(text)
+  JsonParser.parse(text, mayHoldExactNumber.test(text) ? revive : undefined)
 
 /** Without a quantifier V8 skips most of a text, and takes a quarter of the time. */
 const mayHoldExactNumber = new RegExp(`\\d[.eE][-+\\d]|${"\\d".repeat(16)}`)
 
-const revive = (_key: string, value: unknown, context: { readonly source?: string }): unknown => {
+const revive: JsonParser.Reviver = (_key, value, context) => {
   if (!Predicate.isNumber(value) || context.source === undefined) {
     return value
   }

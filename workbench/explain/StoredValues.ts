@@ -1,5 +1,6 @@
 /** Finds the data of a client's key in the value of a store, whose format each node chooses for itself. */
-import { Option, Predicate, Schema } from "effect"
+import { Option, Predicate } from "effect"
+import * as JsonParser from "../../src/protocol/JsonParser.ts"
 import { label } from "../data/JsonValue.ts"
 
 /**
@@ -50,4 +51,4 @@ export const wordsOf = (name: string): ReadonlyArray<string> =>
 export const fromJsonText = (value: unknown): unknown =>
   Predicate.isString(value) && /^\s*[[{]/.test(value) ? Option.getOrElse(parseJson(value), () => value) : value
 
-const parseJson: (text: string) => Option.Option<unknown> = Schema.decodeOption(Schema.fromJsonString(Schema.Unknown))
+const parseJson: (text: string) => Option.Option<unknown> = Option.liftThrowable(JsonParser.parse)

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../src/challenges/1-echo/echo.ts"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
-import { anyJson } from "../../support/protocol/parsable.ts"
+import { anyJson } from "../../support/protocol/anyJson.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 

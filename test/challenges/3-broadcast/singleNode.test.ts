@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, type Schema } from "effect"
 import { layer as singleNode } from "../../../src/challenges/3-broadcast/singleNode.ts"
 import { canonicalText, parseJson } from "../../../src/protocol/Json.ts"
-import { anyJson } from "../../support/protocol/parsable.ts"
+import { anyJson } from "../../support/protocol/anyJson.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 
 describe("broadcast on a single node", () => {

@@ -2,9 +2,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Schema } from "effect"
 import { add, addAll, empty, has, toArray } from "../../../src/challenges/shared/GrowOnlySet.ts"
 import { canonicalText, parseJson } from "../../../src/protocol/Json.ts"
-import { anyJson } from "../../support/protocol/parsable.ts"
+import { anyJson } from "../../support/protocol/anyJson.ts"
 
-const copy = (value: Schema.Json) => JSON.parse(JSON.stringify(value)) as Schema.Json
+const copy = (value: Schema.Json) => parseJson(JSON.stringify(value)) as Schema.Json
 
 const small = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 9 }))
 

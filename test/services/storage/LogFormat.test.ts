@@ -1,7 +1,6 @@
 import { assert, describe, it, vi } from "@effect/vitest"
 import { Arbitrary, Result, Schema } from "effect"
 import * as LogFormat from "../../../src/services/storage/LogFormat.ts"
-import { parsable } from "../../support/protocol/parsable.ts"
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
 
@@ -10,8 +9,8 @@ const concat = (parts: ReadonlyArray<Uint8Array>) => Uint8Array.from(parts.flatM
 const json = (values: ReadonlyArray<unknown>) => values.map((value) => JSON.stringify(value))
 
 /** The records of some writes, one write at least. */
-const Writes = parsable(
-  Arbitrary.schema(Schema.Array(Schema.Array(Schema.Json)).check(Schema.isMinLength(1), Schema.isMaxLength(5)))
+const Writes = Arbitrary.schema(
+  Schema.Array(Schema.Array(Schema.Json)).check(Schema.isMinLength(1), Schema.isMaxLength(5))
 )
 const Position = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 1_000_000 }))
 const Difference = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 255 }))

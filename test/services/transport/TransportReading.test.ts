@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Schema, Stream } from "effect"
 import { type PlatformError, systemError } from "effect/PlatformError"
+import { parseJson } from "../../../src/protocol/Json.ts"
 import type { Message } from "../../../src/protocol/Message.ts"
 import { arbitraryMessage } from "../../support/protocol/arbitraryMessage.ts"
 import * as LogRecorder from "../../support/services/LogRecorder.ts"
@@ -41,7 +42,7 @@ describe("Transport.layerStdio, reading", () => {
         const text = messages.map((message) => JSON.stringify(message)).join(ending) + (endsLine ? ending : "")
         const received = yield* receiveAll(Stream.fromIterable(cut(bytes(text), sizes)))
         // Through text, since integers that do not fit a double keep their digits.
-        assert.deepStrictEqual(JSON.parse(JSON.stringify(received)), JSON.parse(JSON.stringify(messages)))
+        assert.deepStrictEqual(parseJson(JSON.stringify(received)), parseJson(JSON.stringify(messages)))
       })
   )
 

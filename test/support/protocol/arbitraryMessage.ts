@@ -1,7 +1,7 @@
 import { Arbitrary, Schema } from "effect"
+import { parseJson } from "../../../src/protocol/Json.ts"
 import { type Message, MessageId } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import { parsable } from "./parsable.ts"
 
 const reserved = Schema.Struct({
   type: Schema.String,
@@ -13,7 +13,7 @@ const envelope = Schema.Struct({ id: Schema.optionalKey(Schema.Int), src: NodeId
 
 /** Messages with any payload that survives a round trip through JSON text, so without -0. */
 export const arbitraryMessage: Arbitrary.Arbitrary<Message> = Arbitrary.map(
-  parsable(Arbitrary.schema(Schema.Struct({ envelope, reserved, payload: Schema.Record(Schema.String, Schema.Json) }))),
+  Arbitrary.schema(Schema.Struct({ envelope, reserved, payload: Schema.Record(Schema.String, Schema.Json) })),
   ({ envelope, payload, reserved }) =>
-    JSON.parse(JSON.stringify({ ...envelope, body: { ...payload, ...reserved } })) as Message
+    parseJson(JSON.stringify({ ...envelope, body: { ...payload, ...reserved } })) as Message
 )

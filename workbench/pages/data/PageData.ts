@@ -1,4 +1,5 @@
-/** The data of a report page, and its stored form. Browsers load this module, so it imports only types. */
+/** The data of a report page, and its stored form. Browsers load this module, so it imports little but types. */
+import * as JsonParser from "../../../src/protocol/JsonParser.ts"
 import type { Evidence } from "../../explain/Evidence.ts"
 import type { Figure } from "../../plan/ReportTable.ts"
 import type { TurningPoint } from "../../search/TurningPoint.ts"
@@ -121,7 +122,7 @@ export const writePage = (data: PageData): string =>
 
 export const readPage = (text: string): PageData => {
   const [first, ...body] = text.split("\n")
-  const data = JSON.parse(first!) as PageData
+  const data = JsonParser.parse(first!) as PageData
   return { ...data, messages: { ...data.messages, body } }
 }
 

@@ -2,7 +2,8 @@ import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Predicate } from "effect"
 import { gunzipSync } from "node:zlib"
-import { anyJson } from "../../../test/support/protocol/parsable.ts"
+import * as JsonParser from "../../../src/protocol/JsonParser.ts"
+import { anyJson } from "../../../test/support/protocol/anyJson.ts"
 import * as Edn from "../../data/Edn.ts"
 
 const recorded = Effect.fnUntraced(function* (file: string) {
@@ -50,7 +51,7 @@ describe("Edn", () => {
 
   it.effect.prop("reads back any JSON value that it printed", [anyJson], ([value]) =>
     Effect.sync(() => {
-      assert.deepStrictEqual(Edn.parse(printed(value)), JSON.parse(JSON.stringify(value), exactInteger))
+      assert.deepStrictEqual(Edn.parse(printed(value)), JsonParser.parse(JSON.stringify(value), exactInteger))
     })
   )
 

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
-import { anyJson } from "../../../test/support/protocol/parsable.ts"
+import { anyJson } from "../../../test/support/protocol/anyJson.ts"
+import { confusableTexts } from "../../../test/support/protocol/confusableTexts.ts"
 import { isExactNumber, parse } from "../../data/ExactNumber.ts"
 import * as Integer from "../../data/Integer.ts"
 
@@ -25,6 +26,14 @@ describe("ExactNumber", () => {
     const value = parse(text)
     assert.isTrue(isExactNumber(value))
     assert.strictEqual(JSON.stringify(value), kept)
+  })
+
+  it.each(["1", "3.0"])("parses field names with escapes as they were written, beside %s", (value) => {
+    const texts = confusableTexts(`history ${value}`, value)
+    assert.deepStrictEqual(
+      texts.map((text) => JSON.stringify(parse(text))),
+      texts
+    )
   })
 
   it("throws the same errors as JSON.parse", () => {

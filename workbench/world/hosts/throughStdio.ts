@@ -1,5 +1,7 @@
 /** Lets a node in this process use stdin and stdout, as it would in a process of its own. */
 import { Effect, Layer, Queue, Sink, Stdio, Stream } from "effect"
+import { parseJson } from "../../../src/protocol/Json.ts"
+import type { Message } from "../../../src/protocol/Message.ts"
 import { Transport } from "../../../src/services/transport/Transport.ts"
 
 /** Passes the messages of the host's transport through lines of JSON, and through a stdout of this speed. */
@@ -13,7 +15,7 @@ export const throughStdio = (charactersPerSecond: number): Layer.Layer<Transport
         return Effect.void
       })
     )
-    const send = (line: string) => host.sendUnsafe(JSON.parse(line))
+    const send = (line: string) => host.sendUnsafe(parseJson(line) as Message)
     const sendSlowly = (line: string) =>
       Effect.map(Effect.sleep((1000 * line.length) / charactersPerSecond), () => send(line))
     const stdout = Sink.forEach((text: string | Uint8Array) => {
