@@ -15,8 +15,6 @@ import manifest from "./package.json" with { type: "json" }
 
 const peers = Object.entries(manifest.peerDependencies)
 const dependencies = Object.fromEntries(peers.map(([name, range]) => [name, /\d+\.\d+\.\d+/.exec(range)[0]]))
-// The newest version of this part of the platform needs a newer Effect.
-dependencies["@effect/platform-node-shared"] = dependencies["@effect/platform-node"]
 console.log(JSON.stringify({ type: "module", version: manifest.version, dependencies }))
 END
 cp -R src test workbench examples tsconfig.json "$folder"

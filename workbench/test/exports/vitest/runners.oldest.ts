@@ -5,7 +5,7 @@ import { stuckWorkflow } from "../../../../examples/effect.ts"
 import { firstFailure, onlySmallest } from "../../support/exports/vitest/runnerFailures.ts"
 
 describe("it.runners", () => {
-  it.live("finds the workflow that Effect 4.1.0 never ends after a partition", () =>
+  it.live("finds the workflow that Effect 4.1.4 never ends after a partition", () =>
     Effect.map(firstFailure(stuckWorkflow.layer, stuckWorkflow.program), (message) =>
       assert.match(message, /^has not ended after 10m[^]*^Smallest case: [\d.]+ (cut|drop) /m)
     ).pipe(onlySmallest)
