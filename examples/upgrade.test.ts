@@ -11,7 +11,6 @@ const version = (command: Schema.Codec<typeof Second.Type, unknown>) =>
   Tickets.toLayer(
     Raft.replicate({
       name: "tickets",
-      strict: true,
       initial: 0,
       command,
       apply: (last, { count = 1 }) => [{ last: last + count }, last + count],

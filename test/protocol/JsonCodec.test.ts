@@ -254,7 +254,10 @@ describe("JsonCodec", () => {
     const room = Schema.String.pipe(Schema.decode(SchemaTransformation.toLowerCase()))
     const { write } = FoldCodec.ofItems("an item", Schema.Struct({ guest: Renamed, room }), { strict: true })
     assert.isTrue(Result.isSuccess(write({ guest: { name: "ann" }, room: "a" })))
-    assert.deepStrictEqual(write({ guest: { name: "ann" }, room: "A" }), Result.fail("a field is not in the schema"))
+    assert.deepStrictEqual(
+      write({ guest: { name: "ann" }, room: "A" }),
+      Result.fail("a field is not in the schema. With `strict: false` in its fold, a node drops such a field for good")
+    )
   })
 
   it("names a snapshot with an element that does not fit, or that JSON cannot hold", () => {

@@ -69,7 +69,7 @@ const exceptions: Record<string, { readonly fault: RegExp; applies(sample: Case)
     applies: ({ name }) => name === "HashSet(URLSearchParams)"
   },
   "`strict` finds a field that a transformation has left over, and the value does not give back its JSON": {
-    fault: /^refused if strict: .* is not in the schema$/s,
+    fault: /^refused if strict: .* is not in the schema\. With `strict: false`[^.]*$/s,
     applies: ({ isChangedByEffect, name }) => name.startsWith("spread(") && isChangedByEffect
   }
 }

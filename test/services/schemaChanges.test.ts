@@ -46,21 +46,24 @@ describe.each(["Raft", "replication", "one node"] as const)("A node of %s", (lib
       })
   )
 
-  it.effect("drops a removed field, and names it and the option in one warning", () =>
+  it.effect("drops a removed field if it is not strict, and names it and the option in one warning", () =>
     Effect.gen(function* () {
-      const { add, logged, read, upgrade } = yield* start(library, ["optional"])
+      const { add, logged, read, upgrade } = yield* start(library, ["optional"], { strict: false })
       yield* add("n0", meal(0), meal(1))
       yield* upgrade("n0", "first")
       assert.deepStrictEqual(yield* read("n0"), books(2))
-      assert.lengthOf(logged(/Dropped the field meal from .*`strict: true`/), 1)
+      assert.lengthOf(logged(/Dropped the field meal from .*`strict: false`/), 1)
     })
   )
 
-  it.effect("refuses a disk with a removed field if it is strict", () =>
+  it.effect.each([{}, { strict: true }])("refuses a disk with an unknown field, and keeps it, with %j", (options) =>
     Effect.gen(function* () {
-      const { add, upgrade } = yield* start(library, ["optional"], { strict: true })
+      const { add, read, upgrade } = yield* start(library, ["optional"], options)
       yield* add("n0", meal(0))
-      assert.include(String((yield* upgrade("n0", "first"))["text"]), "the field meal is not in the schema")
+      const { text } = yield* upgrade("n0", "first")
+      assert.include(String(text), "the field meal is not in the schema. With `strict: false` in its fold")
+      yield* upgrade("n0", "optional")
+      assert.deepStrictEqual(yield* read("n0"), [meal(0)])
     })
   )
 })
@@ -111,30 +114,37 @@ describe("Raft, given a command that some nodes cannot read", () => {
 })
 
 describe("Replication, given a peer's item that it cannot read", () => {
-  it.effect("skips the item by default, also on its disk, and names the option", () =>
+  it.effect("skips the item if it is not strict, also on its disk, and names the option", () =>
     Effect.gen(function* () {
-      const { add, logged, read, upgrade } = yield* start("replication", ["cancel", "first"])
+      const { add, logged, read, upgrade } = yield* start("replication", ["cancel", "first"], { strict: false })
       yield* add("n0", cancel, ...books(1))
       yield* add("n1", { _tag: "Book", id: 1 })
-      assert.lengthOf(logged(/Skipped an item of n0.*`strict: true`/), 1)
+      assert.lengthOf(logged(/Skipped an item of n0.*`strict: false`/), 1)
       yield* upgrade("n1", "first")
       assert.deepStrictEqual(yield* read("n1"), books(2))
     })
   )
 
-  it.effect.each([cancel, meal(100)])(
-    "waits for its upgrade if it is strict, and does not flood its peer: %j",
-    (entry) =>
-      Effect.gen(function* () {
-        const { add, logged, read, sent, upgrade } = yield* start("replication", ["all", "first"], { strict: true })
-        yield* add("n0", entry, ...books(2))
-        yield* TestClock.adjust("20 seconds")
-        assert.deepStrictEqual(yield* read("n1"), [])
-        assert.lengthOf(logged(/cannot read an item from n0/), 1)
-        assert.isBelow(sent.length, 200)
-        yield* upgrade("n1", "all")
-        yield* TestClock.adjust("2 seconds")
-        assert.deepStrictEqual(yield* read("n1"), [entry, ...books(2)])
-      })
+  it.effect("refuses a disk with such an item by default, and names the option", () =>
+    Effect.gen(function* () {
+      const { add, upgrade } = yield* start("replication", ["cancel", "cancel"])
+      yield* add("n0", cancel)
+      yield* Effect.andThen(TestClock.adjust("1 second"), add("n1", ...books(1)))
+      assert.include(String((yield* upgrade("n1", "first"))["text"]), "With `strict: false` in its fold, a node skips")
+    })
+  )
+
+  it.effect.each([cancel, meal(100)])("waits for its upgrade by default, and does not flood its peer: %j", (entry) =>
+    Effect.gen(function* () {
+      const { add, logged, read, sent, upgrade } = yield* start("replication", ["all", "first"])
+      yield* add("n0", entry, ...books(2))
+      yield* TestClock.adjust("20 seconds")
+      assert.deepStrictEqual(yield* read("n1"), [])
+      assert.lengthOf(logged(/cannot read an item from n0.*`strict: false`/), 1)
+      assert.isBelow(sent.length, 200)
+      yield* upgrade("n1", "all")
+      yield* TestClock.adjust("2 seconds")
+      assert.deepStrictEqual(yield* read("n1"), [entry, ...books(2)])
+    })
   )
 })

@@ -43,7 +43,7 @@ export interface RaftState {
   readonly state: unknown
   /** Whether the state began with a snapshot, and not with the fold's initial state. */
   readonly isRestored: boolean
-  /** Whether the fold sets `strict`. */
+  /** Whether the fold is `strict`. */
   readonly isStrict: boolean
   /** Takes a snapshot of the state. Undefined if JSON cannot hold it. */
   readonly snapshot: () => ReadonlyArray<Schema.Json> | undefined

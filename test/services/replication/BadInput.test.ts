@@ -233,9 +233,9 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("skips and logs an item that does not match its schema, and delivers later items", () =>
+  it.effect("if not strict, skips and logs an item that does not match its schema, and delivers later items", () =>
     Effect.gen(function* () {
-      const replication = yield* start()
+      const replication = yield* start(Topology.direct, false)
       const { delivered, send, warnings } = replication
       yield* send("n0", { have: [3, 0, 0], runs: [[0, 0, [1, "two", 3]]] })
       assert.deepStrictEqual(delivered, [
@@ -247,9 +247,9 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("skips an item that it cannot read, and relays a tombstone in its place", () =>
+  it.effect("if not strict, skips an item that it cannot read, and relays a tombstone in its place", () =>
     Effect.gen(function* () {
-      const { delivered, send, sentTo, warnings } = yield* start(Topology.ring)
+      const { delivered, send, sentTo, warnings } = yield* start(Topology.ring, false)
       yield* send("n0", { have: [3, 0, 0], runs: [[0, 0, [1, tooDeep, 3]]] })
       assert.deepStrictEqual(
         delivered.map(([, item]) => item),
@@ -260,9 +260,9 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("forwards a multicast message without a run that it cannot read", () =>
+  it.effect("if not strict, forwards a multicast message without a run that it cannot read", () =>
     Effect.gen(function* () {
-      const { send, sentTo } = yield* start()
+      const { send, sentTo } = yield* start(Topology.direct, false)
       yield* send("n0", {
         have: [1, 0, 1],
         runs: [

@@ -147,34 +147,37 @@ describe("a replicated fold", () => {
 })
 
 describe("a fold in causal order", () => {
-  it.effect("goes on after an item that one node cannot read, although later items depend on that item", () =>
-    Effect.gen(function* () {
-      type Item = CausalOrder.Caused & { readonly number: number }
-      const foldOf = (id: string) =>
-        CausalOrder.ordered<Numbers, Item, number>({
-          initial: [],
-          item: Schema.Struct({ after: CausalOrder.After, number: id === "n2" ? Schema.Natural : Schema.Int }),
-          placeholder: { after: [], number: 0 },
-          apply: (all, { number }) => (number === 0 ? all : [...all, number]),
-          element: Schema.Int,
-          snapshot: set.snapshot,
-          merge: set.merge
-        })
-      const states = new Map<string, Replicated.Shared<CausalOrder.Causal<Numbers, Item>, Item>>()
-      const layerOf = (id: string) =>
-        Layer.effectDiscard(
-          Effect.map(Replicated.gossip("numbers", foldOf(id)), (state) => states.set(id, state))
-        ).pipe(Layer.provide([Topology.layer(Topology.direct), Flush.layer(Flush.immediately)]))
-      yield* TestCluster.start(layerOf, { nodes: 3 })
-      const add = (id: string, number: number) =>
-        states
-          .get(id)!
-          .submit((causal, log) => [undefined, Option.some({ after: CausalOrder.causes(causal, log), number })])
-          .pipe(Effect.andThen(TestClock.adjust("2 seconds")))
-      yield* Effect.all([add("n0", -1), add("n1", 2), add("n0", 3)])
-      assert.deepStrictEqual((yield* states.get("n1")!.peek).state, [-1, 2, 3])
-      assert.deepStrictEqual((yield* states.get("n2")!.peek).state, [2, 3])
-    })
+  it.effect(
+    "that is not strict goes on after an item that one node cannot read, although later items depend on it",
+    () =>
+      Effect.gen(function* () {
+        type Item = CausalOrder.Caused & { readonly number: number }
+        const foldOf = (id: string) =>
+          CausalOrder.ordered<Numbers, Item, number>({
+            initial: [],
+            item: Schema.Struct({ after: CausalOrder.After, number: id === "n2" ? Schema.Natural : Schema.Int }),
+            strict: false,
+            placeholder: { after: [], number: 0 },
+            apply: (all, { number }) => (number === 0 ? all : [...all, number]),
+            element: Schema.Int,
+            snapshot: set.snapshot,
+            merge: set.merge
+          })
+        const states = new Map<string, Replicated.Shared<CausalOrder.Causal<Numbers, Item>, Item>>()
+        const layerOf = (id: string) =>
+          Layer.effectDiscard(
+            Effect.map(Replicated.gossip("numbers", foldOf(id)), (state) => states.set(id, state))
+          ).pipe(Layer.provide([Topology.layer(Topology.direct), Flush.layer(Flush.immediately)]))
+        yield* TestCluster.start(layerOf, { nodes: 3 })
+        const add = (id: string, number: number) =>
+          states
+            .get(id)!
+            .submit((causal, log) => [undefined, Option.some({ after: CausalOrder.causes(causal, log), number })])
+            .pipe(Effect.andThen(TestClock.adjust("2 seconds")))
+        yield* Effect.all([add("n0", -1), add("n1", 2), add("n0", 3)])
+        assert.deepStrictEqual((yield* states.get("n1")!.peek).state, [-1, 2, 3])
+        assert.deepStrictEqual((yield* states.get("n2")!.peek).state, [2, 3])
+      })
   )
 })
 

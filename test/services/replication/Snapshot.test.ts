@@ -16,8 +16,8 @@ const part = (logs: ReadonlyArray<unknown>, more: { readonly [key: string]: unkn
 })
 
 /** A node whose peer has replied that it needs a snapshot, and the request that the node then sends. */
-const needing = Effect.fnUntraced(function* () {
-  const replication = yield* start()
+const needing = Effect.fnUntraced(function* (strict?: boolean) {
+  const replication = yield* start(undefined, strict)
   const { node, send } = replication
   yield* send("n0", { have: [2, 0, 0], answer: "snapshot" })
   const requests = () => node.sent.filter(({ body }) => body.type === type)
@@ -68,9 +68,18 @@ describe("a snapshot", () => {
     })
   )
 
-  it.effect("is merged without an element that this node cannot read", () =>
+  it.effect("is dropped if this node cannot read an element, and the warning names the option", () =>
     Effect.gen(function* () {
-      const replication = yield* needing()
+      const { logs, merged, reply, warnings } = yield* needing()
+      yield* reply(0, part(logs, { elements: [1, tooDeep, 2] }))
+      assert.isEmpty(merged)
+      assert.include(warnings().join(), "With `strict: false` in its fold")
+    })
+  )
+
+  it.effect("is merged without an element that this node cannot read, if the node is not strict", () =>
+    Effect.gen(function* () {
+      const replication = yield* needing(false)
       const { logs, merged, reply, warnings } = replication
       yield* reply(0, part(logs, { elements: [1, tooDeep, 2] }))
       assert.deepStrictEqual(merged, [1, 2])

@@ -36,7 +36,11 @@ const merge = (state: State, entries: State) => [
 ]
 
 /** With `hasOpaqueSnapshots`, every version can read the snapshots of every other version. */
-export const layerOf = (library: Library, version: Version, { hasOpaqueSnapshots = false, strict = false } = {}) => {
+export const layerOf = (
+  library: Library,
+  version: Version,
+  { hasOpaqueSnapshots = false, strict = undefined } = {}
+) => {
   const item = versions[version].schema as Schema.Codec<Entry, any>
   const element = hasOpaqueSnapshots ? All : item
   const fold = { strict, initial: [] as State, item, element, snapshot: (state: State) => state, merge }

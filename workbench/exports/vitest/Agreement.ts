@@ -49,12 +49,15 @@ export const make = (test: object): RaftObserver => {
 }
 
 const report = (test: object, one: Seen, other: Seen): void => {
-  if (one.isStrict || other.isStrict || !(one.isRestored || other.isRestored)) {
+  if (!one.isRestored && !other.isRestored) {
     throw new Error(describe(one, other))
+  }
+  if (one.isStrict || other.isStrict) {
+    throw new Error(`${describe(one, other)}. With \`strict: false\` in the fold, this is only a warning.`)
   }
   if (!warnedTests.has(test)) {
     warnedTests.add(test)
-    console.warn(`Warning: ${describe(one, other)}. With \`strict: true\` in the fold, this fails the test.`)
+    console.warn(`Warning: ${describe(one, other)}. Without \`strict: false\` in the fold, this fails the test.`)
   }
 }
 

@@ -76,8 +76,9 @@ export const open = Effect.fnUntraced(function* (
       return application.refusalOf(entry.elements ?? [])
     }
     const log: LogName = [nodeIds.indexOf(entry.node), entry.incarnation]
-    return Journal.firstRefusal(application.isStrict || entry.node === self ? entry.items : [], (item, index) =>
-      Logs.isTombstone(item, log, entry.first + index) ? undefined : application.refusalOfItem(item)
+    const refusalOfItem = entry.node === self ? application.refusalOfOwnItem : application.refusalOfPeerItem
+    return Journal.firstRefusal(entry.items, (item, index) =>
+      Logs.isTombstone(item, log, entry.first + index) ? undefined : refusalOfItem(item)
     )
   }
   const refusals = { records: () => refusalOf, elements: application.refusalOf }

@@ -20,7 +20,7 @@ export const none = [0, 0, 0]
 export const tooDeep: unknown = JSON.parse("[".repeat(maxJsonDepth + 1) + "]".repeat(maxJsonDepth + 1))
 
 /** A node that replicates integers. */
-export const start = Effect.fnUntraced(function* (topology: Topology.Topology = Topology.direct) {
+export const start = Effect.fnUntraced(function* (topology: Topology.Topology = Topology.direct, strict?: boolean) {
   const recorder = LogRecorder.make()
   const { context, node } = yield* TestNode.services({
     id: "n1",
@@ -32,6 +32,7 @@ export const start = Effect.fnUntraced(function* (topology: Topology.Topology = 
   const replication = yield* Replication.make({
     name: "numbers",
     item: Schema.Int,
+    strict,
     topology,
     flush: Flush.immediately,
     deliver: (item, origin) => void delivered.push([origin.node, item]),
