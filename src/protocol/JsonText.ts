@@ -33,11 +33,20 @@ export const sizeOf = (text: string): Size => {
 
 /** The position of the quote that ends the string which begins at `start`. */
 export const endOfString = (text: string, start: number): number => {
-  let at = start + 1
-  while (at < text.length && text[at] !== '"') {
-    at += text[at] === "\\" ? 2 : 1
+  let at = text.indexOf('"', start + 1)
+  while (at !== -1 && followsBackslash(text, at)) {
+    at = text.indexOf('"', at + 1)
   }
-  return at
+  return at === -1 ? text.length : at
+}
+
+/** Whether an odd number of backslashes precedes a position. */
+const followsBackslash = (text: string, at: number): boolean => {
+  let start = at
+  while (text[start - 1] === "\\") {
+    start -= 1
+  }
+  return (at - start) % 2 === 1
 }
 
 /**

@@ -1,35 +1,40 @@
 /**
  * `--durability` and `--data-dir` for a node that is its own program.
  *
- * That program may read its arguments too, even these two. So nothing here ends the program, and the data folder is
- * touched only when the node opens a log in it. A `Durability` or a `Storage` that the node's layer provides wins.
+ * That program may read its arguments too, even these two. So they have an effect only when the node opens a fold or a
+ * log. A `Durability` or a `Storage` that the node's layer provides wins.
  */
 import { Context, Effect, Layer, Schema } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
-import { Durability, DurabilityLevel, durabilityLevels, Storage, StorageOfNode } from "../storage/Storage.ts"
-import type { StorageError } from "../storage/StorageError.ts"
+import { DataDirectory, Durability, DurabilityLevel, durabilityLevels } from "../storage/Durability.ts"
+import { Storage, StorageOfNode } from "../storage/Storage.ts"
+import { StorageError } from "../storage/StorageError.ts"
 
-/** The settings that these arguments of a program ask for. */
+/** The settings that these arguments of a program ask for. A folder implies `synced`, unless they name a level. */
 export const layer = (args: ReadonlyArray<string>): Layer.Layer<never> => {
-  const [level, directory] = [valueOf("--durability", args), valueOf("--data-dir", args)]
-  return Layer.merge(
-    level === undefined ? Layer.empty : layerDurability(level),
-    directory === undefined ? Layer.empty : layerDirectory(directory)
-  )
+  const directory = valueOf("--data-dir", args)
+  const level = valueOf("--durability", args) ?? (directory === undefined ? "memory" : "synced")
+  if (!Schema.is(DurabilityLevel)(level)) {
+    return refusing(`--durability is "${level}", expected one of: ${durabilityLevels.join(", ")}`)
+  }
+  if (directory === "") {
+    return refusing("--data-dir requires a folder")
+  }
+  return Layer.merge(Layer.succeed(Durability, level), directory === undefined ? Layer.empty : storingIn(directory))
 }
 
-const layerDurability = (level: string): Layer.Layer<never> =>
-  Schema.is(DurabilityLevel)(level)
-    ? Layer.succeed(Durability, level)
-    : ignored(`--durability is "${level}", expected one of: ${durabilityLevels.join(", ")}`)
+const storingIn = (directory: string): Layer.Layer<never> =>
+  Layer.merge(
+    Layer.succeed(DataDirectory, directory),
+    Layer.succeed(StorageOfNode, (node) => onFirstUse(storageIn(directory, node)))
+  )
 
-const layerDirectory = (directory: string): Layer.Layer<never> =>
-  directory === ""
-    ? ignored("--data-dir requires a folder")
-    : Layer.succeed(StorageOfNode, (node) => onFirstUse(storageIn(directory, node)))
-
-const ignored = (reason: string): Layer.Layer<never> =>
-  Layer.effectDiscard(Effect.logWarning(`Ignored a flag: ${reason}`))
+/** Makes every fold ask for its log, and every log fail to open. A program that opens neither is not affected. */
+const refusing = (text: string): Layer.Layer<never> =>
+  Layer.merge(
+    Layer.succeed(Durability, "synced"),
+    Layer.succeed(StorageOfNode, () => Layer.succeed(Storage, { open: () => Effect.fail(new StorageError({ text })) }))
+  )
 
 /** The value of the last `--flag value` or `--flag=value` before any `--`. It is empty if the flag has no value. */
 const valueOf = (flag: string, args: ReadonlyArray<string>): string | undefined => {

@@ -8,7 +8,7 @@ import type { NodeLayer, Stores } from "./NodeProgram.ts"
  * Logs go to stderr. `stores` are the node's storage services, by default those of Maelstrom.
  *
  * The program obeys `--durability` and `--data-dir`, as `glomers node` does, and leaves other arguments alone. With
- * `--durability synced --data-dir data`, the node `n0` keeps its state in the folder `data/n0`.
+ * `--data-dir data`, the node `n0` keeps its folds in the folder `data/n0`.
  *
  * ```ts
  * NodeRuntime.runMain(Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) }))

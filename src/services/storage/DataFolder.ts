@@ -1,6 +1,6 @@
 /** The folder of one node in the directory that `--data-dir` names. */
 import { Effect, FileSystem, Layer, Path, type PlatformError } from "effect"
-import { makeFolders } from "./Files.ts"
+import { makeFolders, ownerOnly } from "./Files.ts"
 import { Storage } from "./Storage.ts"
 import { StorageError } from "./StorageError.ts"
 
@@ -25,7 +25,7 @@ export const layer = (
 export const pathOf = (directory: string, node: string): Effect.Effect<string, never, Path.Path> =>
   Effect.map(Path.Path, (path) => path.join(directory, encodeURIComponent(node).replace(/^\./, "%2E")))
 
-/** Creates a folder and its parents. Each is synced, so a power failure does not remove it with its content. */
+/** Creates a private folder and its parents. Each is synced, so a power failure does not remove it with its content. */
 export const create = Effect.fnUntraced(function* (
   folder: string
 ): Effect.fn.Return<void, PlatformError.PlatformError, FileSystem.FileSystem | Path.Path> {
@@ -34,7 +34,7 @@ export const create = Effect.fnUntraced(function* (
   if (!(yield* fileSystem.exists(parent))) {
     yield* create(parent)
   }
-  yield* makeFolders(folder)
+  yield* makeFolders(folder, ownerOnly)
   yield* Effect.scoped(Effect.flatMap(fileSystem.open(parent), ({ sync }) => sync))
 })
 

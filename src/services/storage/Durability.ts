@@ -17,7 +17,7 @@ export const DurabilityLevel = Schema.Literals(durabilityLevels)
 export type DurabilityLevel = typeof DurabilityLevel.Type
 
 /**
- * The level that this node must guarantee. Defaults to `memory`.
+ * The level that this node must guarantee. Defaults to `memory`, and to `synced` for a program with `--data-dir`.
  *
  * ```ts
  * Layer.succeed(Durability, "synced")
@@ -25,6 +25,20 @@ export type DurabilityLevel = typeof DurabilityLevel.Type
  */
 export const Durability = Context.Reference<DurabilityLevel>("glomers/services/Durability", {
   defaultValue: () => "memory"
+})
+
+/** The directory that the user has named for the data of this program's folds, if there is one. */
+export const DataDirectory = Context.Reference<string | undefined>("glomers/services/DataDirectory", {
+  defaultValue: () => undefined
+})
+
+/** Whether the fold with this name keeps a journal. Logs a warning if it does not, although the user named a folder. */
+export const keepsJournal = Effect.fnUntraced(function* (name: string): Effect.fn.Return<boolean> {
+  const [level, directory] = [yield* Durability, yield* DataDirectory]
+  if (level !== "synced" && directory !== undefined) {
+    yield* Effect.logWarning(`"${name}" is not stored in --data-dir ${directory}, because its durability is ${level}`)
+  }
+  return level === "synced"
 })
 
 /**

@@ -1,5 +1,5 @@
 /** The operations on files that `LogWriter` is built from, and the meaning of their errors. */
-import { Bytes, Effect, Exit, type FileSystem, type PlatformError, Scope } from "effect"
+import { Bytes, Effect, Exit, type FileSystem, type PlatformError, Scope, Stream } from "effect"
 import { codeOf } from "./Files.ts"
 
 /** A file that is open until `close` runs or its scope closes. */
@@ -60,7 +60,8 @@ export const mayBeRenamed = Effect.fnUntraced(
     target: string,
     length: number
   ): Effect.fn.Return<boolean, PlatformError.PlatformError> {
-    return !(yield* fileSystem.exists(source)) && (yield* fileSystem.readFile(target)).length === length
+    const lengths = Stream.map(fileSystem.stream(target), (piece) => piece.length)
+    return !(yield* fileSystem.exists(source)) && (yield* Stream.runSum(lengths)) === length
   },
   Effect.orElseSucceed(() => true)
 )

@@ -5,17 +5,23 @@ import { Effect, FileSystem, type Option, type PlatformError, Predicate } from "
  * Creates a folder, and its parents if necessary. Node's own recursive option never returns if the folder cannot be
  * created, such as in `/proc`.
  */
-export const makeFolders = (folder: string): Effect.Effect<void, PlatformError.PlatformError, FileSystem.FileSystem> =>
+export const makeFolders = (
+  folder: string,
+  options?: { readonly mode: number }
+): Effect.Effect<void, PlatformError.PlatformError, FileSystem.FileSystem> =>
   FileSystem.FileSystem.use((fileSystem) => {
     const [, parent] = /^(.+)[/\\][^/\\]+[/\\]*$/.exec(folder) ?? []
     // Another process may create the same folder at the same time.
     const make = fileSystem
-      .makeDirectory(folder)
+      .makeDirectory(folder, options)
       .pipe(Effect.catchReason("PlatformError", "AlreadyExists", () => Effect.void))
     return parent === undefined
       ? make
-      : Effect.catchReason(make, "PlatformError", "NotFound", () => Effect.andThen(makeFolders(parent), make))
+      : Effect.catchReason(make, "PlatformError", "NotFound", () => Effect.andThen(makeFolders(parent, options), make))
   })
+
+/** The options of {@link makeFolders} for folders with a node's data, which other users must not read. */
+export const ownerOnly = { mode: 0o700 }
 
 /** The text of a file, or None if the file cannot be read. */
 export const textOf = (file: string): Effect.Effect<Option.Option<string>, never, FileSystem.FileSystem> =>
@@ -23,10 +29,7 @@ export const textOf = (file: string): Effect.Effect<Option.Option<string>, never
 
 /** Describes an error in one line, with its file if there is one: `notes/a.log: no space left on device (ENOSPC)`. */
 export const describe = ({ message, reason }: PlatformError.PlatformError): string => {
-  const { cause } = reason
-  // Node itself refuses to read a file of more than 2 GiB, so that error has no number of the operating system.
-  const isTooLarge = cause instanceof Error && codeOf(cause) === "ERR_FS_FILE_TOO_LARGE"
-  const meaning = isTooLarge ? cause.message : describeErrno(cause)
+  const meaning = describeErrno(reason.cause)
   const path = "pathOrDescriptor" in reason ? reason.pathOrDescriptor : undefined
   return meaning === undefined ? message : Predicate.isString(path) ? `${path}: ${meaning}` : meaning
 }

@@ -1,5 +1,5 @@
 /** The disk of a node in a test. It is kept in memory, takes no time, and loses in a crash what was not synced. */
-import { Effect, FileSystem, Layer } from "effect"
+import { Effect, FileSystem, Layer, Stream } from "effect"
 import { Storage } from "../storage/Storage.ts"
 import type { StorageError } from "../storage/StorageError.ts"
 
@@ -35,7 +35,7 @@ const fileSystemOf = (files: Map<string, File>): FileSystem.FileSystem =>
   FileSystem.makeNoop({
     makeDirectory: () => Effect.void,
     exists: (path) => Effect.sync(() => files.has(path)),
-    readFile: (path) => Effect.sync(() => contentOf(files.get(path)!)),
+    stream: (path) => Stream.sync(() => contentOf(files.get(path)!)),
     rename: (from, to) => Effect.sync(() => void files.set(to, files.get(from)!).delete(from)),
     remove: (path) => Effect.sync(() => void files.delete(path)),
     open: (path) =>

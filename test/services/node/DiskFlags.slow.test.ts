@@ -35,11 +35,11 @@ layer(NodeFileSystem.layer)("a node that is its own program", (it) => {
     { line: "--durability synced --data-dir DIR", given: [1, 2] },
     { line: "own --data-dir=DIR --port 1 --durability=synced", given: [1, 2] },
     { line: "--durability memory --durability synced --data-dir DIR/a/b", given: [1, 2] },
-    { line: "--data-dir DIR", given: [1, 1] },
+    { line: "--data-dir DIR", given: [1, 2] },
     { line: "-- --durability synced", given: [1, 1] },
     { line: "--durability-of-cache synced", given: [1, 1] },
-    { line: "--durability sync --data-dir DIR", given: [1, 1], warning: "expected one of: memory, synced, replicated" },
-    { line: "--data-dir --durability memory", given: [1, 1], warning: "--data-dir requires a folder" }
+    { line: "--durability memory --data-dir DIR", given: [1, 1], warning: '"tokens" is not stored in --data-dir' },
+    { line: "--data-dir DIR --durability replicated", given: [1, 1], warning: "because its durability is replicated" }
   ])("gives out $given with $line", ({ given, line, warning }) =>
     Effect.gen(function* () {
       const directory = yield* temporary
@@ -47,6 +47,31 @@ layer(NodeFileSystem.layer)("a node that is its own program", (it) => {
       assert.deepStrictEqual(result.given, given)
       assert.lengthOf(result.warnings, warning === undefined ? 0 : 2)
       assert.include(result.warnings.join(), warning ?? "")
+    })
+  )
+
+  it.effect("keeps the level that its layer names, and says that its folder stays unused", () =>
+    Effect.gen(function* () {
+      const inMemory = Layer.provide(tokens, Layer.succeed(Durability, "memory"))
+      const { given, warnings } = yield* runTwice(["--data-dir", yield* temporary], inMemory)
+      assert.deepStrictEqual(given, [1, 1])
+      assert.include(warnings[0], "is not stored in --data-dir")
+    })
+  )
+
+  it.effect.each([
+    { line: "--durability sync --data-dir data", text: 'is "sync", expected one of: memory, synced, replicated' },
+    { line: "--durability", text: 'is "", expected one of' },
+    { line: "--data-dir --durability memory", text: "--data-dir requires a folder" },
+    { line: "--data-dir=", text: "--data-dir requires a folder" }
+  ])("opens neither a fold nor a log with $line, but runs without them", ({ line, text }) =>
+    Effect.gen(function* () {
+      const log = Layer.effectDiscard(Storage.use((storage) => storage.open("log", Schema.Int)))
+      for (const node of [tokens, log]) {
+        assert.include(String(yield* Effect.exit(runTwice(line.split(" "), node))), text)
+      }
+      const constant = Tokens.toLayer({ next: () => Effect.succeed({ token: 7 }) })
+      assert.deepStrictEqual(yield* runTwice(line.split(" "), constant), { given: [7, 7], warnings: [] })
     })
   )
 
@@ -72,7 +97,7 @@ layer(NodeFileSystem.layer)("a node that is its own program", (it) => {
     "keeps its data after kill -9, and names the remedy without a disk",
     () =>
       Effect.gen(function* () {
-        const flags = ["--durability", "synced", "--data-dir", yield* temporary]
+        const flags = ["--data-dir", yield* temporary]
         assert.include(yield* askProcess({ type: "write", key: 1, value: 7 }, flags), { type: "write_ok" })
         assert.include(yield* askProcess({ type: "read", key: 1 }, flags), { value: 7 })
         const { text } = yield* askProcess({ type: "read", key: 1 }, ["--durability", "synced"])

@@ -1,6 +1,7 @@
 import { assert, describe, it, vi } from "@effect/vitest"
 import { Arbitrary, Result, Schema } from "effect"
 import * as LogFormat from "../../../src/services/storage/LogFormat.ts"
+import { readLog } from "../../support/services/storage/readLog.ts"
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
 
@@ -18,9 +19,9 @@ const Difference = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 255 
 const frames = (writes: ReadonlyArray<ReadonlyArray<unknown>>) =>
   writes.map((records) => LogFormat.frame(json(records)))
 
-const recordsOf = (bytes: Uint8Array) => json(Result.getOrThrow(LogFormat.read(bytes)).records)
+const recordsOf = (bytes: Uint8Array) => json(Result.getOrThrow(readLog(bytes)).records)
 
-const isDamaged = (bytes: Uint8Array) => Result.isFailure(LogFormat.read(bytes))
+const isDamaged = (bytes: Uint8Array) => Result.isFailure(readLog(bytes))
 
 describe("LogFormat", () => {
   it("stores each write on one line, after its checksum", () => {
@@ -34,8 +35,26 @@ describe("LogFormat", () => {
     ([writes]) => {
       const bytes = concat(frames(writes))
       assert.deepStrictEqual(recordsOf(bytes), json(writes.flat()))
-      assert.strictEqual(Result.getOrThrow(LogFormat.read(bytes)).goodBytes, bytes.length)
+      assert.strictEqual(Result.getOrThrow(readLog(bytes)).goodBytes, bytes.length)
       assert.deepStrictEqual(recordsOf(LogFormat.file(json(writes.flat()))), json(writes.flat()))
+    },
+    { arbitrary: { runs: 200 } }
+  )
+
+  it.prop(
+    "gives the same result for any damage, wherever the pieces of a file end",
+    [Writes, Position, Difference, Position],
+    ([writes, position, difference, cut]) => {
+      const intact = concat([
+        LogFormat.frame([LogFormat.header]),
+        ...frames(writes).flatMap((frame) => [frame, LogFormat.seal])
+      ])
+      const damaged = intact.with(position % intact.length, intact[position % intact.length]! ^ difference)
+      for (const bytes of [intact, damaged, damaged.subarray(0, cut % intact.length)]) {
+        for (const pieceBytes of [1, 7, 1 + (cut % 200)]) {
+          assert.deepStrictEqual(readLog(bytes, pieceBytes), readLog(bytes))
+        }
+      }
     },
     { arbitrary: { runs: 200 } }
   )
@@ -52,7 +71,7 @@ describe("LogFormat", () => {
       while (whole < parts.length && wholeBytes + parts[whole]!.length <= cut) {
         wholeBytes += parts[whole++]!.length
       }
-      const contents = Result.getOrThrow(LogFormat.read(bytes.subarray(0, cut)))
+      const contents = Result.getOrThrow(readLog(bytes.subarray(0, cut)))
       assert.deepStrictEqual(json(contents.records), json(writes.slice(0, whole).flat()))
       assert.strictEqual(contents.goodBytes, wholeBytes)
     },
@@ -122,7 +141,7 @@ describe("LogFormat", () => {
   it("finds a file's format before its first record, even after a seal", () => {
     const first = LogFormat.frame([LogFormat.header, "1"])
     for (const bytes of [first, concat([LogFormat.seal, first])]) {
-      const { format, records } = Result.getOrThrow(LogFormat.read(bytes))
+      const { format, records } = Result.getOrThrow(readLog(bytes))
       assert.deepStrictEqual([format, records], [LogFormat.format, [1]])
     }
   })
@@ -130,7 +149,7 @@ describe("LogFormat", () => {
   it("does not take the first record after a lone header for another header", () => {
     const record = { format: { name: "run", version: 1, since: "0.2.0" } }
     const bytes = concat([LogFormat.file([LogFormat.header]), ...frames([[record]])])
-    const { format, records } = Result.getOrThrow(LogFormat.read(bytes))
+    const { format, records } = Result.getOrThrow(readLog(bytes))
     assert.deepStrictEqual([format, records], [LogFormat.format, [record]])
   })
 
@@ -138,7 +157,7 @@ describe("LogFormat", () => {
     const parts = frames([[1, 2], [3], [4]])
     const bytes = concat(parts)
     bytes[parts[0]!.length + 10]! ^= 1
-    assert.deepStrictEqual(LogFormat.read(bytes), Result.fail({ record: 3, byte: parts[0]!.length, cause: undefined }))
+    assert.deepStrictEqual(readLog(bytes), Result.fail({ record: 3, byte: parts[0]!.length, cause: undefined }))
   })
 
   it("does not skip a damaged frame that is as short as a seal", () => {
@@ -168,7 +187,7 @@ describe("a line with many texts that look like the start of a frame", () => {
 
   it("is a torn write, and at most one of those texts is tried as a frame", () => {
     const decode = vi.spyOn(TextDecoder.prototype, "decode")
-    const contents = LogFormat.read(frame.subarray(0, -5))
+    const contents = readLog(frame.subarray(0, -5))
     const tried = decode.mock.calls.length
     decode.mockRestore()
     assert.strictEqual(Result.getOrThrow(contents).goodBytes, 0)
@@ -177,6 +196,6 @@ describe("a line with many texts that look like the start of a frame", () => {
 
   it("is damage if it ends with a whole frame", () => {
     const joined = Buffer.concat([frame.subarray(0, -1), Uint8Array.of(0), frame])
-    assert.isTrue(Result.isFailure(LogFormat.read(joined)))
+    assert.isTrue(Result.isFailure(readLog(joined)))
   })
 })

@@ -2,7 +2,7 @@
  * A disk in memory that behaves as Linux does. Its page cache outlives a process but not a crash of the machine, a
  * failed sync marks its bytes as written, and an operation that reports an error may have taken effect.
  */
-import { Effect, Exit, FileSystem, Latch, Layer, PlatformError } from "effect"
+import { Effect, Exit, FileSystem, Latch, Layer, PlatformError, Stream } from "effect"
 import { Storage } from "../../../src/services/storage/Storage.ts"
 import type { StorageError } from "../../../src/services/storage/StorageError.ts"
 import * as CachedFile from "./storage/CachedFile.ts"
@@ -166,6 +166,12 @@ const fail = (method: Operation, code: keyof typeof meanings): Outcome<never> =>
   return Exit.fail(PlatformError.systemError({ _tag, module: "FileSystem", method, cause }))
 }
 
+/** Three pieces, so that frames are cut in many places. */
+const inPieces = (bytes: Uint8Array) =>
+  Stream.fromIterable(
+    [0, 1, 2].map((part) => bytes.subarray((part * bytes.length) / 3, ((part + 1) * bytes.length) / 3))
+  )
+
 const fileSystemOf = (mounted: Folder, operate: Operate, beforeSync: Effect.Effect<void>, room: () => number) => {
   const { files } = mounted
   const change = (operation: Operation, perform: (share: CachedFile.Share) => unknown) =>
@@ -212,7 +218,7 @@ const fileSystemOf = (mounted: Folder, operate: Operate, beforeSync: Effect.Effe
   return FileSystem.makeNoop({
     makeDirectory: () => Effect.void,
     exists: (path) => operate("exists", () => Exit.succeed(files.has(path))),
-    readFile: (path) => onFile("read", path, ({ cache }) => cache),
+    stream: (path) => Stream.flatMap(Stream.fromEffect(onFile("read", path, ({ cache }) => cache)), inPieces),
     rename: (from, to) => onFile("rename", from, (file) => void files.set(to, file).delete(from)),
     remove: (path) => change("remove", () => files.delete(path)),
     open: Effect.fnUntraced(function* (path, options) {

@@ -38,8 +38,6 @@ describe("the figures are those of the code", () => {
       [Limits.maxLineLength, Limits.maxLineLength - Limits.maxContentLength],
       [node.waitingRequests, node.waitingCharacters],
       [maxCommandLength],
-      // Not limits of ours: the longest file that Node reads at once, and an estimate in MB.
-      [2 ** 31, 600],
       // The delays of the schedule in `Ticks.ts` add up to two seconds.
       [Ticks.perMilli, 2_000],
       [Poll.sizes.pollRecordsPerLog, Poll.sizes.pollRecords, node.messageCharacters],

@@ -1,7 +1,7 @@
 /** Runs the life of a log again and again, with each kind of fault at each of its file operations. */
 import { Cause, Effect, Exit, Logger, Record, Schema, Scope } from "effect"
 import * as LogFormat from "../../../../src/services/storage/LogFormat.ts"
-import * as LogWriter from "../../../../src/services/storage/LogWriter.ts"
+import { readLog } from "./readLog.ts"
 import { Storage } from "../../../../src/services/storage/Storage.ts"
 import * as TestDisk from "../TestDisk.ts"
 
@@ -121,7 +121,7 @@ const makeMachine = (plan: Plan) => {
   return { disk, operations, attempt }
 }
 
-const recordsIn = (bytes: Uint8Array) => Effect.map(LogWriter.contentsOf("items.log", bytes), ({ records }) => records)
+const recordsIn = (bytes: Uint8Array) => Effect.map(Effect.fromResult(readLog(bytes)), ({ records }) => records)
 
 /** Runs one life, and fails with the first promise that the log breaks. */
 const live = Effect.fnUntraced(function* (

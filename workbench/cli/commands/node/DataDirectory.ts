@@ -3,7 +3,7 @@ import { Effect, FileSystem, Layer, Option, type Path, Schedule } from "effect"
 import * as DataFolder from "../../../../src/services/storage/DataFolder.ts"
 import { Storage, StorageOfNode } from "../../../../src/services/storage/Storage.ts"
 import { lock } from "../../../../src/services/storage/lock.ts"
-import * as LogWriter from "../../../../src/services/storage/LogWriter.ts"
+import * as LogReader from "../../../../src/services/storage/LogReader.ts"
 import { type FolderInUse, StorageError } from "../../../../src/services/storage/StorageError.ts"
 
 /**
@@ -33,7 +33,7 @@ export const check = Effect.fn("DataDirectory.check")(
     yield* fileSystem.writeFile(probe, new Uint8Array(1 << 16))
     const logs = (yield* fileSystem.readDirectory(folder)).filter((name) => name.endsWith(".log"))
     for (const path of logs.map((name) => `${folder}/${name}`)) {
-      yield* LogWriter.contentsOf(path, yield* fileSystem.readFile(path))
+      yield* LogReader.read(path)
     }
   },
   Effect.scoped,

@@ -1,0 +1,42 @@
+/**
+ * Bounds a log by the memory that its node needs to read it back. A starting node holds all records of a log at once, so
+ * a log can outgrow the heap although the running node's state is small.
+ */
+import { Context } from "effect"
+import { sizeOf } from "../../protocol/JsonText.ts"
+import { StorageError } from "./StorageError.ts"
+
+/** The bytes of memory that the records of one log may need. By default it follows the limit of the process's heap. */
+export const LogCapacity = Context.Reference<number>("glomers/services/LogCapacity", {
+  defaultValue: () => {
+    // A browser has no `process`, and its disks are simulated.
+    const heap = globalThis.process?.getBuiltinModule?.("node:v8").getHeapStatistics().heap_size_limit ?? Infinity
+    return Math.max(heap - reservedBytes, heap / 8) * shareOfHeap
+  }
+})
+
+/** The part of the heap's limit that belongs to the program, and to V8's spaces for new objects. */
+const reservedBytes = 256 << 20
+
+/** The rest of the heap is left for requests, and for errors of the estimate. */
+const shareOfHeap = 0.75
+
+/**
+ * Estimates the memory that a node needs for records, whose JSON texts are joined by commas. Strings count twice,
+ * because the next checkpoint copies them. Every value is built several times: as JSON, by its schema, and in the state.
+ */
+export const heapBytesOf = (text: string): number =>
+  text === "" ? 0 : text.length * (hasWideCharacter.test(text) ? 4 : 2) + sizeOf(text).values * bytesPerValue
+
+const bytesPerValue = 128
+
+/** V8 stores a string in two bytes a character if it has such a character. */
+const hasWideCharacter = /[\u0100-\uffff]/
+
+/** The error of a write that would make a log too large. */
+export const full = (path: string): StorageError =>
+  new StorageError({
+    text:
+      `${path} is full: with more records, this node could not read it at its next start. ` +
+      "Restart the node with a larger heap, by NODE_OPTIONS=--max-old-space-size=<MiB>"
+  })
