@@ -61,7 +61,7 @@ const test = Effect.fnUntraced(function* ({ hosts, hub, setLink }: Hosts.Hosts, 
   yield* Effect.forEach(
     hosts,
     Effect.fnUntraced(function* ({ command }, index) {
-      const flags = ["--strategy", row.strategy, "--nodes", "3", "--node", `n${index}`]
+      const flags = ["--strategy", row.strategy, "--nodes", "3", "--node", `n${index}`, "--durability", "memory"]
       const node = yield* command("node", [program, "node", row.challenge, ...flags, ...there], { stdin: "ignore" })
       yield* untilUp(node)
     }),

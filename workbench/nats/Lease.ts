@@ -16,7 +16,7 @@
  *
  * Messages that a process sent before it lost its lease may still arrive later, as after a crash.
  */
-import { Clock, Context, Duration, Effect, Fiber, Option, Queue, Schedule, Schema } from "effect"
+import { Boolean, Clock, Context, Duration, Effect, Fiber, Option, Queue, Schedule, Schema } from "effect"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Bucket from "./Bucket.ts"
 import { bucket, type ClusterName, openLeases, subject } from "./NatsCluster.ts"
@@ -39,7 +39,8 @@ export interface Lease extends Effect.Success<ReturnType<typeof take>> {}
 
 /**
  * Takes the first free name of a cluster, and waits while there is none. The name `wanted` is taken over from its
- * current holder. Completes when no other process acts as the node.
+ * current holder. Completes when no other process acts as the node. While a `preferred` name has no running holder,
+ * this waits for its lease to expire, and takes no other name.
  *
  * A server that was away may have returned with an older state. So the lease is only renewed after a reconnection if
  * the stores still have the entries that `observer` has seen.
@@ -47,7 +48,8 @@ export interface Lease extends Effect.Success<ReturnType<typeof take>> {}
 export const take = Effect.fn("Lease.take")(function* (
   cluster: ClusterName,
   names: ReadonlyArray<NodeId>,
-  wanted: NodeId | undefined
+  wanted: NodeId | undefined,
+  preferred: ReadonlyArray<NodeId> = []
 ) {
   const { reconnections, subscribe } = yield* Nats
   const clock = yield* Clock.Clock
@@ -76,11 +78,15 @@ export const take = Effect.fn("Lease.take")(function* (
   })
   const free = Effect.gen(function* () {
     for (let hasWaited = false; ; hasWaited = true) {
-      const found = yield* retryWhileAway(Effect.findFirst(names, (node) => claim(node, hasWaited)))
+      const silent = yield* retryWhileAway(
+        Effect.filter(preferred, (node) => Effect.map(isAnswering(cluster, node), Boolean.not))
+      )
+      const candidates = silent.length > 0 ? silent : names
+      const found = yield* retryWhileAway(Effect.findFirst(candidates, (node) => claim(node, hasWaited)))
       if (Option.isSome(found)) {
         return found.value
       }
-      yield* Effect.andThen(logOnce, Effect.sleep(leaseMillis / 6))
+      yield* Effect.andThen(silent.length > 0 ? Effect.void : logOnce, Effect.sleep(leaseMillis / 6))
     }
   })
   const node = yield* wanted === undefined ? free : Effect.as(leases.write(wanted, owner), wanted)

@@ -7,6 +7,7 @@ import { NodeId } from "../../src/protocol/NodeId.ts"
 import { versioned } from "../data/versioned.ts"
 import * as Bucket from "./Bucket.ts"
 import { Nats } from "./Nats.ts"
+import type { NatsError } from "./NatsError.ts"
 
 /** Letters, digits, `-` and `_`, which subjects and buckets allow in their names. */
 export const ClusterName = Schema.String.check(
@@ -121,7 +122,7 @@ export const join = Effect.fn("Cluster.join")(
     const { revision, value: record } = found.value
     const problem = difference(candidate, record)
     if (problem !== undefined) {
-      const removal = `glomers cluster remove ${cluster} deletes it with its stores`
+      const removal = `glomers cluster remove ${cluster} deletes it with its data`
       const text = [`the cluster ${cluster} ${problem}`, ...howToKeepData(candidate, record), removal].join("; ")
       return yield* new OtherCluster({ text })
     }
@@ -179,9 +180,44 @@ export const openLeases = Effect.fnUntraced(function* (cluster: ClusterName) {
 /** When a cluster was created. A later cluster of the same name has a different time. */
 export const createdAt = (cluster: ClusterName) => Bucket.createdAt(bucket(cluster, "record"))
 
-/** Removes a cluster's record and all its data. Fails with `OtherCluster` if it does not exist, or nodes are up. */
+/**
+ * The id of an existing cluster, which the first call draws. A later cluster of the same name has another id. Unlike
+ * {@link createdAt}, the id is also the same after a restore from a backup.
+ */
+export const idOf = Effect.fn("Cluster.idOf")(function* (
+  cluster: ClusterName
+): Effect.fn.Return<string, NatsError, Nats> {
+  const ids = yield* openIds(cluster)
+  for (;;) {
+    const found = yield* ids.read(idKey)
+    if (Option.isSome(found)) {
+      return found.value.value
+    }
+    // Not from the seeded `Random`: the id must differ between clusters.
+    const drawn = ids.update(idKey, globalThis.crypto.randomUUID().slice(0, 8), 0)
+    yield* Effect.catchTag(drawn, "Conflict", () => Effect.sleep("20 millis"))
+  }
+})
+
+/** An id becomes part of a path, so the server must not be able to put anything else there. */
+const openIds = (cluster: ClusterName) =>
+  Bucket.open(bucket(cluster, "record"), Schema.String.check(Schema.isPattern(/^[\da-f]{8}$/)))
+
+const idKey = "id"
+
+/** The buckets of a cluster's key-value stores and timestamps that exist. */
+export const storesOf = (cluster: ClusterName): Effect.Effect<ReadonlyArray<string>, NatsError, Nats> =>
+  Effect.map(bucketsOf(cluster), Array.difference([bucket(cluster, "record"), bucket(cluster, "leases")]))
+
+const bucketsOf = (cluster: ClusterName) =>
+  Effect.map(Bucket.names, (names) => names.filter((name) => isBucketOf(cluster, name)))
+
+/**
+ * Removes a cluster's record and all its data from the server, and returns its id if it had one. Fails with
+ * `OtherCluster` if it does not exist, or nodes are up.
+ */
 export const remove = Effect.fn("Cluster.remove")(function* (cluster: ClusterName) {
-  const buckets = (yield* Bucket.names).filter((name) => isBucketOf(cluster, name))
+  const buckets = yield* bucketsOf(cluster)
   if (buckets.length === 0) {
     return yield* new OtherCluster({ text: `there is no cluster ${cluster}` })
   }
@@ -191,7 +227,9 @@ export const remove = Effect.fn("Cluster.remove")(function* (cluster: ClusterNam
       text: `end the nodes of ${cluster} first: ${up.join(", ")} were there a few seconds ago`
     })
   }
+  const id = buckets.includes(bucket(cluster, "record")) ? yield* (yield* openIds(cluster)).read(idKey) : Option.none()
   yield* Effect.forEach(buckets, Bucket.destroy, { discard: true })
+  return Option.map(id, ({ value }) => value)
 })
 
 /** Describes the first difference between a node and the record of its cluster. */

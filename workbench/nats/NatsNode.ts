@@ -13,6 +13,7 @@ import { makePendingCalls } from "../../src/services/node/PendingCalls.ts"
 import { NodeLimits } from "../../src/services/shared/NodeLimits.ts"
 import { Transport } from "../../src/services/transport/Transport.ts"
 import * as Bucket from "./Bucket.ts"
+import * as ClusterUse from "./ClusterUse.ts"
 import * as NatsCluster from "./NatsCluster.ts"
 import * as NatsFaults from "./NatsFaults.ts"
 import * as Lease from "./Lease.ts"
@@ -27,6 +28,8 @@ export interface Membership {
   readonly candidate: NatsCluster.Candidate
   /** Defaults to the first free name. */
   readonly node?: NodeId | undefined
+  /** The names whose data this machine has. They come first among the free names. */
+  readonly preferred?: ReadonlyArray<NodeId>
 }
 
 /** Hooks of a process, which run once it has taken the node's name. */
@@ -74,7 +77,7 @@ export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never
 
 /** Joins a cluster, and returns the transport of the node that this process is until the scope closes. */
 export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
-  { candidate, cluster, node }: Membership,
+  { candidate, cluster, node, preferred }: Membership,
   { prepare, wrap }: Extension<E, R> = { prepare: () => Effect.void, wrap: Effect.succeed }
 ) {
   const { nodes, replicas } = yield* NatsCluster.join(cluster, candidate)
@@ -91,13 +94,16 @@ export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
     )
   }
   yield* NatsStores.replicate(cluster, replicas)
-  const lease = yield* Lease.take(cluster, nodes, node).pipe(Effect.provideService(Bucket.Replicas, replicas))
+  yield* ClusterUse.begin(cluster)
+  const lease = yield* Lease.take(cluster, nodes, node, preferred).pipe(
+    Effect.provideService(Bucket.Replicas, replicas)
+  )
   yield* Effect.raceFirst(prepare(lease.node), lease.lost)
   const network = whileHeld(lease, yield* NatsTransport.make(cluster, lease.node))
   const { countingRequests, transport } = yield* NatsFaults.makeTransport(cluster, lease.node, network)
   const lost = Effect.raceFirst(lease.lost, closed)
   const wrapped = yield* Effect.raceFirst(wrap(yield* initialised(transport, lease.node, nodes), lease), lost)
-  return { ...lease, replicas, transport: countingRequests(wrapped), lost }
+  return { ...lease, replicas, transport: yield* ClusterUse.recordingClients(cluster, countingRequests(wrapped)), lost }
 })
 
 /** A transport that handles messages only after it is certain that no other process does, and sends none before. */

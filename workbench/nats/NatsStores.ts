@@ -30,6 +30,7 @@ import type { Store } from "../../src/services/kv/Store.ts"
 import type { Stores } from "../../src/services/node/NodeProgram.ts"
 import * as GroupCommit from "../../src/services/shared/GroupCommit.ts"
 import * as Bucket from "./Bucket.ts"
+import * as ClusterUse from "./ClusterUse.ts"
 import * as NatsCluster from "./NatsCluster.ts"
 import { acquireWhenReady, Nats } from "./Nats.ts"
 import { type NatsError, tooLong } from "./NatsError.ts"
@@ -89,7 +90,10 @@ const warnIfRemoved = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterN
 const serveAll = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName) {
   for (const name of names) {
     const service = yield* name === "lin-tso" ? timestampService(cluster) : keyValueService(cluster, name)
-    const transport = yield* NatsTransport.make(cluster, NodeId.make(name), "services")
+    const transport = yield* ClusterUse.recordingClients(
+      cluster,
+      yield* NatsTransport.make(cluster, NodeId.make(name), "services")
+    )
     const handlers = yield* Handlers.make(transport)
     yield* Layer.build(Layer.provide(service, Layer.succeed(RpcServer, handlers)))
     yield* Effect.forkScoped(transport.run(handlers.dispatchUnsafe))

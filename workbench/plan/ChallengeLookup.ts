@@ -76,11 +76,19 @@ export const choose = Effect.fnUntraced(function* (
   )
 })
 
-/** Remarks on a strategy that other flags have replaced, and on a `--durability` that it does not implement. */
+/** Whether a node of a strategy uses a folder if it has one. It then runs at `synced`, unless a level is named. */
+export const usesFolder = ({ levels }: Strategy, durability: Option.Option<DurabilityLevel>): boolean =>
+  levels?.includes("synced") === true && Option.getOrElse(durability, () => "synced") === "synced"
+
+/**
+ * Remarks on a strategy that other flags have replaced, on a `--durability` that it does not implement, and on a
+ * `--data-dir` that it does not use.
+ */
 export const remarks = (
   { id }: Challenge,
   strategy: NamedStrategy,
-  durability: Option.Option<DurabilityLevel>
+  durability: Option.Option<DurabilityLevel>,
+  dataDir: Option.Option<string> = Option.none()
 ): ReadonlyArray<string> => [
   ...(strategy.replacement === undefined ? [] : [`${id} --strategy ${strategy.name} is now ${strategy.replacement}`]),
   ...Option.toArray(durability)
@@ -88,5 +96,13 @@ export const remarks = (
     .map((level) => {
       const detail = strategy.levels === undefined ? "" : ` ${level} (it implements ${strategy.levels.join(" and ")})`
       return `without effect on ${id} ${strategy.name}: --durability${detail}`
-    })
+    }),
+  ...(Option.isNone(dataDir) || usesFolder(strategy, durability) ? [] : [unusedFolder(id, strategy, durability)])
 ]
+
+const unusedFolder = (id: string, strategy: NamedStrategy, durability: Option.Option<DurabilityLevel>): string => {
+  const level = usesFolder(strategy, Option.none())
+    ? ` with --durability ${Option.getOrElse(durability, () => "")}`
+    : ""
+  return `${id} ${strategy.name} stores nothing in --data-dir${level}`
+}

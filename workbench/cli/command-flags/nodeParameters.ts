@@ -1,7 +1,7 @@
 /** The arguments and flags of `glomers node`. `bridge` and `cluster up` share some of them. */
 import { Flag } from "effect/cli"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import { abortRate, durability } from "../../plan/test-flags/TestFlags.ts"
+import { abortRate, durabilityOfNodes } from "../../plan/test-flags/TestFlags.ts"
 import * as CommonFlags from "./CommonFlags.ts"
 import * as NatsFlags from "./NatsFlags.ts"
 
@@ -9,9 +9,11 @@ export const parameters = {
   challenge: CommonFlags.challenge("The challenge that this node solves"),
   strategy: CommonFlags.strategy("Built-in solution to run"),
   abortRate,
-  durability,
+  durability: durabilityOfNodes("synced on NATS or with --data-dir, or else memory"),
   dataDir: Flag.String("data-dir").pipe(
-    Flag.withDescription("Folder for stored data, with a subfolder per node; created if needed"),
+    Flag.withDescription(
+      "Folder for stored data, with a subfolder per node (default on NATS: in ~/.local/state/glomers)"
+    ),
     Flag.optional
   ),
   transport: NatsFlags.transport,

@@ -25,8 +25,7 @@ export const bridge = Command.make("bridge", parameters).pipe(
       description: "Run one of three nodes; glomers services provides their stores"
     },
     {
-      command:
-        "glomers bridge --bin ./main.ts --cluster locks --nodes 3 --node n0 -- --durability synced --data-dir data",
+      command: "glomers bridge --bin ./main.ts --cluster locks --nodes 3 --node n0 -- --data-dir data",
       description: "Run a node that has calls of its own, and pass arguments to its program"
     }
   ])

@@ -35,7 +35,7 @@ export const forRun = Effect.fn("NodeFlags.forRun")(function* (
 const newFolder = Effect.fnUntraced(
   function* (dataDir: string, challenge: string) {
     const directory = (yield* Path.Path).resolve(dataDir)
-    yield* Files.makeFolders(directory)
+    yield* Files.makeFolders(directory, Files.ownerOnly)
     return yield* (yield* FileSystem.FileSystem).makeTempDirectory({ directory, prefix: `${challenge}-` })
   },
   (effect, dataDir) =>

@@ -1,5 +1,5 @@
 import { Argument, Command, Flag } from "effect/cli"
-import { durability } from "../../../plan/test-flags/TestFlags.ts"
+import { durabilityOfNodes } from "../../../plan/test-flags/TestFlags.ts"
 import * as CommonFlags from "../../command-flags/CommonFlags.ts"
 
 export const parameters = {
@@ -13,9 +13,9 @@ export const parameters = {
     Argument.withDescription("Flags of Maelstrom, which override the official ones")
   ),
   strategy: CommonFlags.strategy("Built-in solution to run"),
-  durability,
+  durability: durabilityOfNodes("synced with --data-dir, or else memory"),
   dataDir: CommonFlags.path("data-dir", "a path").pipe(
-    Flag.withDescription("Folder for the nodes' stored data, with a new subfolder per run; created if needed"),
+    Flag.withDescription("Folder for the nodes' data, with a new subfolder per run; implies --durability synced"),
     Flag.optional
   ),
   out: CommonFlags.out("The folder in which Maelstrom runs and creates its store").pipe(Flag.withDefault(".")),

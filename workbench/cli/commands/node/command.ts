@@ -2,7 +2,7 @@
 import { Effect, Layer, Option } from "effect"
 import { Command } from "effect/cli"
 import { withAborts } from "../../../../src/challenges/shared/AbortRate.ts"
-import { Durability, Storage } from "../../../../src/services/storage/Storage.ts"
+import { Durability } from "../../../../src/services/storage/Storage.ts"
 import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
 import { abortRateProblem } from "../../../plan/test-flags/TestFlags.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
@@ -22,7 +22,7 @@ export const node = Command.make(
       return yield* cannotRun(problem)
     }
     const chosen = yield* ChallengeLookup.strategy(challenge, Option.getOrUndefined(strategy))
-    if (Option.contains(durability, "synced") && Option.isNone(dataDir)) {
+    if (Option.contains(durability, "synced") && Option.isNone(dataDir) && Option.isNone(transport)) {
       return yield* cannotRun("--durability synced requires --data-dir")
     }
     const ofCluster = ["cluster", "node", "nodes", "replicas", "http"] as const
@@ -34,17 +34,20 @@ export const node = Command.make(
     if (Option.isSome(transport) && Option.isSome(dataDir) && Option.isNone(node)) {
       return yield* cannotRun("--data-dir requires --node, such as --node n0: the data belongs to one node")
     }
-    yield* remark(ChallengeLookup.remarks(challenge, chosen, durability))
-    const level = Option.getOrElse(durability, () => "memory" as const)
-    const storageIn = Option.isSome(transport) ? Storage.layer : Storage.layerLocked
-    const storage = Option.isSome(dataDir) ? DataDirectory.layer(dataDir.value, storageIn) : Layer.empty
-    const settings = Layer.mergeAll(Layer.succeed(Durability, level), storage)
+    yield* remark(ChallengeLookup.remarks(challenge, chosen, durability, dataDir))
+    const hasDisk =
+      ChallengeLookup.usesFolder(chosen, durability) && (Option.isSome(dataDir) || Option.isSome(transport))
+    const level = Layer.succeed(
+      Durability,
+      Option.getOrElse(durability, () => (hasDisk ? "synced" : "memory"))
+    )
     const layer = Option.isSome(abortRate) ? withAborts(chosen.layer, abortRate.value) : chosen.layer
     if (Option.isNone(transport)) {
-      return yield* Effect.provide(runNode(layer), settings)
+      const storage = hasDisk && Option.isSome(dataDir) ? DataDirectory.layer(dataDir.value) : Layer.empty
+      return yield* Effect.provide(runNode(layer), [level, storage])
     }
     const { runMember } = yield* Effect.promise(() => import("./runMember.ts"))
-    return yield* Effect.provide(runMember(layer, chosen, transport.value, input), settings)
+    return yield* Effect.provide(runMember(layer, chosen, transport.value, input), level)
   })
 ).pipe(
   Command.withDescription("Run one built-in node, on stdin and stdout or in a NATS cluster"),

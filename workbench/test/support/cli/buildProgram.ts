@@ -30,6 +30,8 @@ export const setup = ({ vitest }: TestProject) =>
     const executable = path.join(dir, "glomers.mjs")
     // Maelstrom starts the program itself.
     yield* fileSystem.chmod(executable, 0o755)
+    // The workers inherit this variable, so no node of a cluster stores its data in the user's home folder.
+    process.env["XDG_STATE_HOME"] = path.join(folder, "state")
     vitest.provide("executable", executable)
     return () => Effect.runPromise(fileSystem.remove(folder, { recursive: true }))
   }).pipe(Effect.provide(NodeServices.layer), Effect.runPromise)

@@ -18,7 +18,7 @@ const node = NodeId.make("n0")
 
 /** Keeps n0 running, which is a shell script here. */
 const keep = (program: string) =>
-  keepNode({ cluster, node, dataDir: Option.none(), commandOf: () => ChildProcess.make("sh", ["-c", program]) })
+  keepNode({ cluster, node, directory: Option.none(), commandOf: () => ChildProcess.make("sh", ["-c", program]) })
 
 /** Takes the name n0 as a starting node does, which waits for a slow server. */
 const takeName = acquireWhenReady(

@@ -12,13 +12,14 @@ const up = Effect.fnUntraced(function* (challenge: string) {
   const fileSystem = yield* FileSystem.FileSystem
   const { url } = yield* NatsServer.NatsServer
   const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-cluster-" })
-  const kept = ["--durability", "synced", "--data-dir", `${folder}/data`]
+  const kept = ["--data-dir", `${folder}/data`]
   const there = ["--cluster", "demo", "--transport", url]
   const cluster = yield* start(["cluster", "up", challenge, "--nodes", "3", ...there, ...kept])
   // SIGTERM lets it end its nodes.
   yield* Effect.addFinalizer(() => Effect.andThen(cluster.signal("SIGTERM"), cluster.ending))
   yield* Effect.forEach(["n0", "n1", "n2"], (node) => cluster.errorOutput(new RegExp(`"(${node} is up)"`)))
   return {
+    cluster,
     glomers: (...args: ReadonlyArray<string>) => [...args, ...there],
     test: ["test", challenge, "--out", `${folder}/store`, ...there]
   }
@@ -89,13 +90,12 @@ describe.skipIf(!NatsServer.isInstalled)("three processes on NATS", () => {
 
   it.live("recover from the faults of a test that is killed", () =>
     Effect.gen(function* () {
-      const { glomers, test } = yield* up("5b")
+      const { cluster, glomers, test } = yield* up("5b")
       const poll = run(glomers("call", "n0", "poll", '{"offsets":{"k":0}}'))
-      yield* run(glomers("call", "n0", "send", '{"key":"k","msg":1}'))
       const faults = ["--nemesis", "pause,crash,partition", "--nemesis-targets", "all"]
       const tester = yield* start([...test, "--time-limit", "60", ...faults])
-      // The test has begun once the record is gone, however long its program took to start.
-      yield* Effect.repeat(poll, { while: ({ stdout }) => stdout.includes("[[0,1]]") })
+      // The test has begun once it has restarted a node, however long its program took to start.
+      yield* cluster.errorOutput(/n0 is up[^]*(n0 is up)/)
       yield* Effect.sleep("4 seconds")
       yield* tester.signal("SIGKILL")
       yield* poll.pipe(
