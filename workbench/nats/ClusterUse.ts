@@ -1,6 +1,6 @@
 /**
- * Whether a cluster has data that a test must not erase. The server stores the answer beside the cluster's record, so it
- * outlives the nodes. The stores alone cannot tell, because some nodes write to them as soon as they start.
+ * Whether a cluster has data that a test must not erase. The server stores the answer beside the cluster's record, so
+ * it outlives the nodes. The stores alone cannot tell, because some nodes write to them as soon as they start.
  */
 import { Effect, Fiber, Option, Schedule, Schema, type Scope } from "effect"
 import { Init, type Message } from "../../src/protocol/Message.ts"

@@ -1,6 +1,6 @@
 /**
- * Bounds a log by the memory that its node needs to read it back. A starting node holds all records of a log at once, so
- * a log can outgrow the heap although the running node's state is small.
+ * Bounds a log by the memory that its node needs to read it back. A starting node holds all records of a log at once,
+ * so a log can outgrow the heap although the running node's state is small.
  */
 import { Context } from "effect"
 import { sizeOf } from "../../protocol/JsonText.ts"
@@ -23,7 +23,7 @@ const shareOfHeap = 0.75
 
 /**
  * Estimates the memory that a node needs for records, whose JSON texts are joined by commas. Strings count twice,
- * because the next checkpoint copies them. Every value is built several times: as JSON, by its schema, and in the state.
+ * because the next checkpoint copies them. Each value exists as JSON, as its schema decodes it, and in the state.
  */
 export const heapBytesOf = (text: string): number =>
   text === "" ? 0 : text.length * (hasWideCharacter.test(text) ? 4 : 2) + sizeOf(text).values * bytesPerValue

@@ -67,10 +67,10 @@ export const makeDecoder = (): Decoder => {
   const addFrame = (frame: LogFormat.Frame): void => {
     const header = hasBegun() ? Option.none() : StoredFormat.of(frame.records[0])
     format = Option.getOrElse(header, () => format)
-    for (const record of Option.isSome(header) ? frame.records.slice(1) : frame.records) {
-      records.push(record)
-    }
-    heapBytes += heapBytesOf(frame.text.slice(1, -1))
+    const added = Option.isSome(header) ? frame.records.slice(1) : frame.records
+    added.forEach((record) => records.push(record))
+    const list = Option.isSome(header) ? JSON.stringify(added) : frame.text
+    heapBytes += heapBytesOf(list.slice(1, -1))
   }
 
   const add = (piece: Uint8Array): boolean => {

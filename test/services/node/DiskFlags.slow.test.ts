@@ -38,7 +38,7 @@ layer(NodeFileSystem.layer)("a node that is its own program", (it) => {
     { line: "--data-dir DIR", given: [1, 2] },
     { line: "-- --durability synced", given: [1, 1] },
     { line: "--durability-of-cache synced", given: [1, 1] },
-    { line: "--durability memory --data-dir DIR", given: [1, 1], warning: '"tokens" is not stored in --data-dir' },
+    { line: "--durability memory --data-dir DIR", given: [1, 1], warning: "is not stored in --data-dir" },
     { line: "--data-dir DIR --durability replicated", given: [1, 1], warning: "because its durability is replicated" }
   ])("gives out $given with $line", ({ given, line, warning }) =>
     Effect.gen(function* () {

@@ -21,7 +21,9 @@ const life = <A, E>(
 const append = (record: Schema.Json, times: number) => (log: StorageLog<Schema.Json>) =>
   Effect.replicateEffect(Effect.isSuccess(Effect.suspend(() => (log.append(record), log.sync))), times)
 
-describe.each([[7], ["x".repeat(500)], ["語"], [[[], { a: [1, ","] }]]])("a log of records like %j", (record) => {
+const records = { numbers: 7, "long strings": "x".repeat(500), "wide strings": "語", lists: [[], { a: [1, ","] }] }
+
+describe.each(Object.entries(records))("a log of %s", (_, record) => {
   it.effect("acknowledges records up to its capacity and no further, across restarts", () =>
     Effect.gen(function* () {
       const disk = TestDisk.make()

@@ -5,7 +5,7 @@ import type { NatsError } from "../../nats/NatsError.ts"
 import type { Nats } from "../../nats/Nats.ts"
 import * as NatsCluster from "../../nats/NatsCluster.ts"
 
-/** The directory of an existing cluster. It has the cluster's id, so a new cluster of the same name gets another one. */
+/** The directory of an existing cluster. It has the cluster's id, so a new cluster of that name starts empty. */
 export const of = (cluster: NatsCluster.ClusterName): Effect.Effect<string, NatsError, Nats | Path.Path> =>
   Effect.flatMap(NatsCluster.idOf(cluster), (id) => pathOf(cluster, id))
 

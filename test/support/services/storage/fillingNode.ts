@@ -1,6 +1,7 @@
 /**
  * A program that appends records to a fold until they are refused, or a number of times. It prints how many records it
- * has recovered and how many were acknowledged. Its arguments are the kind of fold, the shape of a record, and that number.
+ * has recovered and how many were acknowledged. Its arguments are the kind of fold, the shape of a record,
+ * and that number.
  */
 import { Effect, Layer, Option, Schema } from "effect"
 import { Folded, Rpc, Rpcs, TestNode } from "../../../../src/index.ts"

@@ -13,10 +13,14 @@ import { CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
 import * as DefaultDataDirectory from "../../command-flags/DefaultDataDirectory.ts"
 import * as DataDirectory from "./DataDirectory.ts"
 
-/** Finds the directory. Fails with `CannotRun` if the membership names a node that could not use its folder there. */
+/**
+ * Finds the directory. Fails with `CannotRun` if the membership names a node that could not use its folder there.
+ * `isUsed` is false if the node only locks its folder, and stores nothing in it.
+ */
 export const make = Effect.fnUntraced(function* (
   { candidate, cluster, node }: Membership,
-  dataDir: Option.Option<string>
+  dataDir: Option.Option<string>,
+  isUsed: boolean
 ) {
   const fileSystem = yield* FileSystem.FileSystem
   const { directory, nodes } = Option.isSome(dataDir)
@@ -49,7 +53,7 @@ export const make = Effect.fnUntraced(function* (
       yield* node === undefined ? check(taken) : Effect.void
       const created = yield* NatsCluster.createdAt(cluster)
       const isNew = yield* Effect.mapError(DataDirectory.claim(directory, taken, created), CannotRun.because)
-      yield* warnIfMoved(cluster, taken, directory, isNew)
+      yield* isUsed ? warnIfMoved(cluster, taken, directory, isNew) : Effect.void
     }),
     storage: DataDirectory.layer(directory, Storage.layer),
     /** Logs a folder that the user has not named. */
@@ -57,7 +61,7 @@ export const make = Effect.fnUntraced(function* (
   }
 })
 
-/** For a node that stores nothing in a folder. */
+/** For a node without a folder. */
 export const none: Effect.Success<ReturnType<typeof make>> = {
   nodes: [],
   prepare: () => Effect.void,

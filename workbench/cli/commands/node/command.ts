@@ -43,7 +43,7 @@ export const node = Command.make(
     )
     const layer = Option.isSome(abortRate) ? withAborts(chosen.layer, abortRate.value) : chosen.layer
     if (Option.isNone(transport)) {
-      const storage = hasDisk && Option.isSome(dataDir) ? DataDirectory.layer(dataDir.value) : Layer.empty
+      const storage = Option.isSome(dataDir) ? DataDirectory.layer(dataDir.value) : Layer.empty
       return yield* Effect.provide(runNode(layer), [level, storage])
     }
     const { runMember } = yield* Effect.promise(() => import("./runMember.ts"))

@@ -26,7 +26,9 @@ export const runMember = (
     const cluster = Option.getOrElse(input.cluster, () => NatsFlags.usualCluster)
     const own = { challenge: challenge.id, strategy: strategy.name, build: Version.unique }
     const membership = { cluster, candidate: yield* NatsFlags.candidate(own, input), node: Option.getOrUndefined(node) }
-    const disk = usesFolder(strategy, durability) ? yield* MemberDisk.make(membership, dataDir) : MemberDisk.none
+    const isUsed = usesFolder(strategy, durability)
+    const disk =
+      isUsed || Option.isSome(dataDir) ? yield* MemberDisk.make(membership, dataDir, isUsed) : MemberDisk.none
     return yield* NatsNode.run(
       Layer.provide(layer, disk.announcement),
       { ...membership, preferred: disk.nodes },

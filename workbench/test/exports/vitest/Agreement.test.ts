@@ -76,34 +76,39 @@ describe("a test of Raft", () => {
     restore: (lists: Array<Array<string>>) => [lists.flat()]
   }
 
-  it.effect("only warns, once in all its runs, if a restored state gives other snapshots", (context) =>
-    Effect.gen(function* () {
-      const warn = vi.spyOn(console, "warn").mockImplementation(() => {})
-      context.onTestFinished(() => warn.mockRestore())
-      assert.isUndefined(
-        yield* failureOf(
-          context,
-          layerOf(() => batches)
+  it.effect(
+    "only warns, once in all its runs, if a restored state gives other snapshots and is not strict",
+    (context) =>
+      Effect.gen(function* () {
+        const warn = vi.spyOn(console, "warn").mockImplementation(() => {})
+        context.onTestFinished(() => warn.mockRestore())
+        assert.isUndefined(
+          yield* failureOf(
+            context,
+            layerOf(() => ({ ...batches, strict: false }))
+          )
         )
-      )
-      assert.isUndefined(
-        yield* failureOf(
-          context,
-          layerOf(() => batches)
+        assert.isUndefined(
+          yield* failureOf(
+            context,
+            layerOf(() => ({ ...batches, strict: false }))
+          )
         )
-      )
-      assert.lengthOf(warn.mock.calls, 1)
-      assert.match(warn.mock.calls[0]![0], /replicas of "names" differ .* restored state must give the same snapshots/)
-    })
+        assert.lengthOf(warn.mock.calls, 1)
+        assert.match(
+          warn.mock.calls[0]![0],
+          /replicas of "names" differ .* restored state must give the same snapshots/
+        )
+      })
   )
 
-  it.effect("fails for the same fold if it is strict", (context) =>
+  it.effect("fails for the same fold by default, and names the option", (context) =>
     Effect.gen(function* () {
       const failure = yield* failureOf(
         context,
-        layerOf(() => ({ ...batches, strict: true }))
+        layerOf(() => batches)
       )
-      assert.include(failure, "restored state must give the same snapshots")
+      assert.match(failure!, /restored state must give the same snapshots.*With `strict: false`/)
     })
   )
 

@@ -98,10 +98,10 @@ describe.each(Object.entries(counters))(`${commands} commands of %s`, (kind, cou
       Effect.gen(function* () {
         assert.strictEqual(yield* story(counter(right), context), commands)
         if (kind === "Raft" && !name.includes("TestNode")) {
-          const exit = yield* Effect.exit(story(counter({ ...forgetful, strict: true } as typeof right), context))
+          const exit = yield* Effect.exit(story(counter(forgetful), context))
           assert.match(String(Exit.isFailure(exit) && Cause.squash(exit.cause)), /the replicas of "x" differ/)
         }
-        assert.isBelow(yield* story(counter(forgetful), context), commands)
+        assert.isBelow(yield* story(counter({ ...forgetful, strict: false } as typeof right), context), commands)
       })
     )
   }

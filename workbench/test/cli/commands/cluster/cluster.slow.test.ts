@@ -38,6 +38,18 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
         `glomers node 5b --strategy sharded --transport ${url} --cluster demo --node n0`
       )
       yield* Effect.forEach(["n0", "n1", "n2"], (node) => up.errorOutput(new RegExp(`"(${node} is up)"`)))
+
+      const store = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
+      const load = ["--rate", "100", "--time-limit", "1", "--recovery", "0", "--out", store]
+      const faults = ["--nemesis", "pause", "--nemesis-interval", "0.3"]
+      const test = yield* run(["test", "--transport", url, "--cluster", "demo", "--json", ...load, ...faults])
+      assert.strictEqual(test.code, 0, test.stdout + test.stderr)
+      assert.include(test.stdout, '"strategy":"sharded"')
+      // The nodes start again after the test.
+      yield* Effect.forEach(["n0", "n2"], (node) =>
+        Effect.repeat(call("demo", node, "poll", '{"offsets":{}}'), { until: ({ code }) => code === 0 })
+      )
+
       const silent = yield* Effect.forkScoped(call("demo", "lin-kv", "read", '{"key":1}'))
       assert.strictEqual(yield* answer("demo", "n0", "send", '{"key":"k","msg":1}'), '{"offset":0}')
       assert.strictEqual(yield* answer("demo", "n2", "poll", '{"offsets":{"k":0}}'), '{"msgs":{"k":[[0,1]]}}')
@@ -45,14 +57,6 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       assert.match((yield* call("demo", "n0", "send", '{"key":"k"}')).stderr, /msg: Missing key/)
       assert.match((yield* call("demo", "n9", "send")).stderr, /no node n9, only n0, n1, n2/)
       assert.match((yield* Fiber.join(silent)).stderr, /no reply to read from lin-kv .*: is glomers services up\?$/m)
-
-      // A test begins with empty nodes.
-      const store = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
-      const load = ["--rate", "100", "--time-limit", "1", "--recovery", "0", "--out", store]
-      const faults = ["--nemesis", "pause", "--nemesis-interval", "0.3"]
-      const test = yield* run(["test", "--transport", url, "--cluster", "demo", "--json", ...load, ...faults])
-      assert.strictEqual(test.code, 0, test.stdout + test.stderr)
-      assert.include(test.stdout, '"strategy":"sharded"')
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layer(), Bundle.layer, NodeServices.layer]))
   )
 

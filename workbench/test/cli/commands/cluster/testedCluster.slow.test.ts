@@ -58,11 +58,13 @@ describe.skipIf(!NatsServer.isInstalled)("three processes on NATS", () => {
   it.live("lose no acknowledged record when the server is killed and restarted", () =>
     Effect.gen(function* () {
       const server = yield* NatsServer.NatsServer
-      const { glomers, test } = yield* up("5b")
+      const { cluster, glomers, test } = yield* up("5b")
       const load = ["--rate", "100", "--time-limit", "8", "--recovery", "3", "--availability", "0"]
       const tester = yield* start([...test, ...load])
       const offsets = Object.fromEntries(Array.from({ length: 20 }, (_, key) => [key, 0]))
       const poll = run(glomers("call", "n0", "poll", JSON.stringify({ offsets })))
+      // A request before the test has restarted the nodes would make it refuse the cluster.
+      yield* cluster.errorOutput(/n0 is up[^]*(n0 is up)/)
       yield* poll.pipe(
         // The test has begun, however long its program took to start.
         Effect.filterOrFail(({ code, stdout }) => code === 0 && stdout !== '{"msgs":{}}'),
