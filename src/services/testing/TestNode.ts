@@ -105,7 +105,7 @@ export interface Options {
   readonly settings?: Layer.Layer<never>
   /**
    * Fails the test if a timer or a handler dies, or if a reply to the node breaks its schema. A handler that dies
-   * during `call` or `ask` answers with error 13 instead, as it would to any client.
+   * while `call` or `ask` still waits answers with error 13 instead, as it would to any client.
    */
   readonly strict?: boolean
   /**

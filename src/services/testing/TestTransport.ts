@@ -158,6 +158,8 @@ export const make = Effect.fnUntraced(function* (
       const id = MessageId.make(yield* Ref.updateAndGet(lastId, (id) => id + 1))
       const reply = yield* Deferred.make<Body>()
       waiting.set(`${src} ${id}`, reply)
+      // A caller that has given up sees no error, so the defect of its handler must be reported in another way.
+      yield* Effect.addFinalizer(() => Effect.sync(() => waiting.delete(`${src} ${id}`)))
       yield* dieIfFailed
       const envelope = `"src":${JSON.stringify(src)},"dest":${JSON.stringify(dest)}`
       const message = yield* Effect.orDie(
@@ -165,7 +167,7 @@ export const make = Effect.fnUntraced(function* (
       )
       yield* Queue.offer(incoming, { ...message, body: { ...message.body, msg_id: id } })
       return yield* Deferred.await(reply)
-    }),
+    }, Effect.scoped),
     end: Effect.asVoid(Queue.end(incoming))
   })
   return { connection, test, failTest, isAwaited: ({ body, src }) => waiting.has(`${src} ${body.msg_id}`) }

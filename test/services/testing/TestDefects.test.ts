@@ -41,6 +41,44 @@ describe("the stack behind an error 13", () => {
   )
 })
 
+/** A test that makes a request with a timeout, and ends after five seconds. */
+const timingOut = (request, timeout) => (node) =>
+  Effect.gen(function* () {
+    const caller = yield* Effect.forkChild(Effect.exit(Effect.timeout(request(node), timeout)))
+    yield* TestClock.adjust("5 seconds")
+    yield* Fiber.join(caller)
+  })
+
+describe("a handler that dies after its caller has given up", () => {
+  const layer = Echo.toLayer({ echo: ({ echo }) => Effect.delay(throwing(echo), "2 seconds") })
+  const requests = {
+    call: (node) => node.call(Echo.echo, { echo: "late" }),
+    ask: (node) => node.ask({ type: "echo", echo: "late" }),
+    request: (node) => node.request("c7", node.id, { type: "echo", echo: "late" })
+  }
+
+  it.effect.each(Object.keys(requests))("in %s fails a strict test, and else causes a warning", (name) =>
+    Effect.gen(function* () {
+      const test = timingOut(requests[name], "1 second")
+      const strictly = yield* Effect.exit(outcomeOf(TestNode.start(layer, { strict: true }), test))
+      assert.include(String(strictly), "Die(TypeError: late")
+      const { passed, printed } = yield* outcomeOf(TestNode.start(layer), test)
+      assert.isTrue(passed)
+      assert.match(printed.join(), /^n1 survived a defect.*\nTypeError: late\n/)
+    })
+  )
+
+  it.effect("is not confused with one whose caller still waits, and gets error 13", () =>
+    Effect.gen(function* () {
+      const test = timingOut(requests.call, "3 seconds")
+      assert.deepStrictEqual(yield* outcomeOf(TestNode.start(layer, { strict: true }), test), {
+        passed: true,
+        printed: []
+      })
+    })
+  )
+})
+
 describe("a finalizer that dies", () => {
   const layer = Layer.effectDiscard(Effect.addFinalizer(() => throwing("too late")))
 
