@@ -4,7 +4,7 @@
  * The application's layer runs as in production, and so does all of `effect/cluster`: sharding, runners, and the SQL
  * storages. Only the platform is simulated: sockets, the database server, clocks and random numbers.
  */
-import { Cause, Duration, Effect, Exit, Latch, Layer, Option, References, type Scope, type Types } from "effect"
+import { Cause, Duration, Effect, Exit, Fiber, Latch, Layer, Option, References, Scope, type Types } from "effect"
 import {
   type MessageStorage,
   RunnerAddress,
@@ -30,11 +30,11 @@ import * as Simulation from "../../run/Simulation.ts"
 import type { TestRecord } from "../../run/TestProgram.ts"
 import { nodeIds } from "../../run/TestOptions.ts"
 import * as FiberOrder from "../../world/time/FiberOrder.ts"
-import * as HostWork from "../../world/time/HostWork.ts"
 import * as Seeds from "../../world/time/Seeds.ts"
 import * as Connections from "./Connections.ts"
 import * as Database from "./Database.ts"
 import * as Sockets from "./Sockets.ts"
+import { withMathRandom } from "./withMathRandom.ts"
 
 /** The services that `NodeClusterSocket.layer` and a SQL client provide to an application in production. */
 export type Platform = Sharding.Sharding | Runners.Runners | MessageStorage.MessageStorage | SqlClient.SqlClient
@@ -44,7 +44,7 @@ export interface Options<Size extends number = number> {
   readonly runners: Size
   /** The mean time that a packet takes, 2 ms by default. */
   readonly latency?: Duration.Input
-  /** The simulated time after which a program that has not ended fails, an hour by default. */
+  /** The simulated time that the program may take, and then its finalizers. An hour by default. */
   readonly timeLimit?: Duration.Input
   /** Whether the seed decides the order of fibers. By default `GLOMERS_FIBERS`, or else `random`. */
   readonly fibers?: FiberOrder.Mode
@@ -86,7 +86,7 @@ export interface DataCentre<Size extends number = number> extends Pick<
     /** Queries the database immediately, bypassing the network and the lock of an open transaction. */
     query(sql: string, ...params: ReadonlyArray<string | number | null>): ReadonlyArray<Record<string, unknown>>
   }
-  /** Injects random faults. Completes when all faults have ended and every runner is up. */
+  /** Injects random faults. Completes when all faults have ended and every runner is up. An interruption ends them. */
   chaos(options: ChaosOptions): Effect.Effect<void, NodeFailed>
   /**
    * The numbers from 0 to `count - 1`, one for each independent action of the program. A program that fails is repeated
@@ -215,7 +215,10 @@ export const run = <A, E, const Size extends number, A2, E2>(
           )
           inflicted.push(nemesis.done)
           const { heal, run } = chosen === undefined ? nemesis : Faults.makeInterventions(now, nodes, faults)
-          yield* Effect.raceFirst(Effect.andThen(run, Effect.never), Effect.sleep(Duration.seconds(seconds)))
+          yield* Effect.raceFirst(Effect.andThen(run, Effect.never), Effect.sleep(Duration.seconds(seconds))).pipe(
+            // The program's finalizers may still need the cluster.
+            Effect.onInterrupt(() => Effect.ignore(heal))
+          )
           yield* heal
         }, withoutPreemption)
       }
@@ -226,13 +229,9 @@ export const run = <A, E, const Size extends number, A2, E2>(
       const nodes = yield* Effect.forEach(nodeIds(runners), (id) =>
         Effect.map(host.start(id), (node) => ({ ...node, restart: Effect.andThen(node.crash, node.restart) }) as Runner)
       )
-      const limited = Effect.timeoutOrElse(
+      const limited = inOwnScope(
         Effect.suspend(() => program(dataCentreOf(nodes))),
-        {
-          duration: timeLimit,
-          orElse: () =>
-            Effect.die(new Error(`has not ended after ${Duration.format(Duration.fromInputUnsafe(timeLimit))}`))
-        }
+        Duration.fromInputUnsafe(timeLimit)
       )
       return yield* Effect.delay(areUp.await, settledAfter).pipe(
         Effect.andThen(limited),
@@ -247,13 +246,34 @@ export const run = <A, E, const Size extends number, A2, E2>(
       )
     })
     // Runners draw their identity from `Math.random` until they are registered.
-    yield* HostWork.replace(Math, "random", random("Math.random").nextDoubleUnsafe)
+    const simulation = withMathRandom(world.run(Effect.scoped(test)), random("Math.random").nextDoubleUnsafe)
     return {
-      exit: yield* Effect.exit(world.run(Effect.scoped(test))),
+      exit: yield* Effect.exit(simulation),
       record: { history: recorder.history, journal: network.journal, originNanos: recorder.originNanos, logs },
       repeated: { seed, faults: inflicted.flat(), inputs: [...given] }
     }
   }).pipe(Effect.scoped)
+
+/**
+ * Runs a program, and then its finalizers, while the cluster is still up. Each of the two has the time limit.
+ * Finalizers cannot be interrupted, so they run in a fiber that can be left behind.
+ */
+const inOwnScope = <A, E, R>(program: Effect.Effect<A, E, R>, limit: Duration.Duration) => {
+  const limited = (problem: string) =>
+    Effect.timeoutOrElse({
+      duration: limit,
+      orElse: () => Effect.die(new Error(`${problem} after ${Duration.format(limit)}`))
+    })
+  return Effect.acquireUseRelease(
+    Scope.make(),
+    (scope) => Scope.provide(program, scope).pipe(limited("has not ended")),
+    (scope, exit) =>
+      Effect.forkDetach(Scope.close(scope, exit)).pipe(
+        Effect.flatMap(Fiber.join),
+        limited("has a finalizer that has not ended")
+      )
+  )
+}
 
 /** Chaos takes no turns from the order of fibers, so drawn faults and their replay get the same order. */
 const withoutPreemption = <E>(chaos: Effect.Effect<void, E>): Effect.Effect<void, E> =>

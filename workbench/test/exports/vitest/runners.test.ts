@@ -4,9 +4,21 @@ import { Account, forgetful, layer } from "../../../../examples/account.ts"
 import { lostMessage } from "../../../../examples/effect.ts"
 import * as runners from "../../../exports/vitest/runners.ts"
 import * as Application from "../../../exports/effect-cluster/Application.ts"
+import { parseOrThrow } from "../../../world/faults/Intervention.ts"
 
 const context = { task: { name: "counts", file: { filepath: `${process.cwd()}/test/account.test.ts` } } }
 const options = { runners: 2, timeLimit: "10 minutes", shardingConfig: { shardsPerGroup: 12 } } as const
+
+const hanging = () => Effect.addFinalizer(() => Effect.never)
+
+/** The numbers that a test draws from `Math.random`, in its fiber and in promises. */
+const drawing = (seed: string, rounds: number) =>
+  Application.run(Layer.empty, options, { seed }, () =>
+    Effect.replicateEffect(
+      Effect.all([Effect.sync(() => Math.random()), Effect.promise(() => Promise.resolve().then(() => Math.random()))]),
+      rounds
+    )
+  ).pipe(Effect.flatMap(({ exit }) => exit))
 
 describe("it.runners", () => {
   it.live("repeats a run and its logs byte for byte", () =>
@@ -81,6 +93,64 @@ describe("it.runners", () => {
       const broken = Layer.effectDiscard(Effect.die(new Error("no more")))
       const { exit } = yield* Application.run(broken, options, { seed: "1" }, () => Effect.void)
       assert.include(String(exit), "no more")
+    })
+  )
+
+  /** Makes a deposit when the scope closes, and notes the balance. */
+  const depositingAtEnd = Effect.fnUntraced(function* (balances: Array<number>) {
+    const account = (yield* Account.client)("ada")
+    const deposit = Effect.orDie(account.Deposit({ id: "last", amount: 7 }))
+    yield* Effect.addFinalizer(() => Effect.map(deposit, (balance) => balances.push(balance)))
+  })
+
+  it.live.each([Exit.void, Exit.fail("an assertion")])("lets a finalizer call an entity after a %s", (end) =>
+    Effect.gen(function* () {
+      const balances: Array<number> = []
+      const program = () => Effect.andThen(depositingAtEnd(balances), end)
+      const { exit } = yield* Application.run(layer, options, { seed: "1" }, program)
+      assert.deepStrictEqual([String(exit), balances], [String(end), [7]])
+    })
+  )
+
+  it.live(
+    "ends the faults of a chaos that the end of the test interrupts, so that a finalizer reaches its entity",
+    () =>
+      Effect.gen(function* () {
+        const balances: Array<number> = []
+        const faults = parseOrThrow("1 crash n0, 1 crash n1")
+        const { exit } = yield* Application.run(layer, options, { seed: "1", faults }, ({ chaos }) =>
+          Effect.gen(function* () {
+            yield* depositingAtEnd(balances)
+            yield* Effect.forkScoped(chaos({ seconds: 60 }))
+            yield* Effect.sleep("5 seconds")
+          })
+        )
+        assert.deepStrictEqual([String(exit), balances], [String(Exit.void), [7]])
+      })
+  )
+
+  it.live("fails a test whose finalizer outlasts the time limit", () =>
+    Effect.gen(function* () {
+      const { exit } = yield* Application.run(layer, { ...options, timeLimit: "5 seconds" }, { seed: "1" }, hanging)
+      assert.include(String(exit), "has a finalizer that has not ended after 5s")
+    })
+  )
+
+  it.live("gives concurrent tests the random numbers of their own seeds, and leaves Math.random to all others", () =>
+    Effect.gen(function* () {
+      const original = Math.random
+      // The test that began first also ends first.
+      const both = [drawing("1", 5), drawing("2", 50)]
+      const alone = yield* Effect.all(both)
+      const bystander = Effect.forever(
+        Effect.delay(
+          Effect.sync(() => Math.random()),
+          0
+        )
+      )
+      const together = yield* Effect.raceFirst(Effect.all(both, { concurrency: 2 }), bystander)
+      assert.strictEqual(Math.random, original)
+      assert.deepStrictEqual(together, alone)
     })
   )
 
