@@ -33,7 +33,8 @@ export const defaultOptions: CheckOptions = {
  * - `validity`: whether the history satisfies the workload's promises, by Maelstrom's standard.
  * - `results`: the key figures.
  * - `anomalies`: if the verdict is not valid, the smallest set of operations that proves each problem.
- * - `warnings`: bugs that make a run invalid only under `--strict`. Maelstrom overlooks most of them.
+ * - `warnings`: bugs that make a run invalid only under `--strict`, and that Maelstrom mostly overlooks. If a built-in
+ *   kind proves a wrong answer, the judge makes an anomaly of it.
  */
 export interface Verdict<out Results extends CheckerResults = CheckerResults> {
   readonly validity: Validity
@@ -161,6 +162,7 @@ const Sentence = Schema.String as typeof globalThis extends { sentencesAreOpaque
  * - `operations`: the smallest set of entries that proves it, in history order.
  * - `about`: the value concerned, if no operation in the proof wrote it.
  * - `picture`: a drawing, if it shows more than the message.
+ * - `isOverlooked`: it makes the run invalid, but does not count in the validity of the results, which is Maelstrom's.
  */
 export const Anomaly = Schema.Struct({
   name: Schema.String,
@@ -169,6 +171,7 @@ export const Anomaly = Schema.Struct({
   cause: Schema.optionalKey(Schema.declare((json): json is Cause => Predicate.hasProperty(json, "kind"))),
   operations: Schema.Array(RecordedOperation),
   about: Schema.optionalKey(Schema.Unknown),
-  picture: Schema.optionalKey(Picture)
+  picture: Schema.optionalKey(Picture),
+  isOverlooked: Schema.optionalKey(Schema.Literal(true))
 })
 export interface Anomaly extends Schema.Schema.Type<typeof Anomaly> {}

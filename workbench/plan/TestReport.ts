@@ -161,8 +161,8 @@ export const withLimits = (report: TestReport, limits: Partial<Limits>): TestRep
 export const seedFrom = (text: string): number | null =>
   Number.isSafeInteger(Number(text)) && String(Number(text)) === text ? Number(text) : null
 
-/** The format of `results.json`, and of the files beside it. */
-export const format: StoredFormat = { name: "run", version: 6, since: "0.7.0" }
+/** The format of `results.json`, and of the files beside it. No anomaly of version 6 or earlier `isOverlooked`. */
+export const format: StoredFormat = { name: "run", version: 7, since: "0.11.0" }
 
 /**
  * Reports without a format may have other names for warnings and anomalies, and lack build, nodes and options.
@@ -232,7 +232,8 @@ export const problemsOf = <A>(found: {
  */
 export const mainProblem = ({ anomalies, results, strict, valid, warnings }: TestReport): Evidence | undefined => {
   // A run that tested nothing would only shrink to a run that tests even less.
-  const problems = problemsOf({ strict, warnings, anomalies: results.validity === "unknown" ? [] : anomalies })
+  const proved = results.validity === "unknown" ? anomalies.filter(({ isOverlooked }) => isOverlooked) : anomalies
+  const problems = problemsOf({ strict, warnings, anomalies: proved })
   return valid ? undefined : Finding.byWeight(problems)[0]
 }
 
@@ -240,6 +241,7 @@ export type VerdictWord = "valid" | "over limit" | "unknown" | "invalid"
 
 interface Judged extends Pick<TestReport, "limits" | "results" | "valid"> {
   readonly strict?: boolean
+  readonly anomalies?: ReadonlyArray<Pick<Evidence, "isOverlooked">>
   readonly warnings?: ReadonlyArray<{ readonly name: string }>
 }
 
@@ -248,9 +250,12 @@ interface Judged extends Pick<TestReport, "limits" | "results" | "valid"> {
  * judge found a bug where Maelstrom's checker has no verdict.
  */
 export const verdict = (report: Judged): VerdictWord => {
-  const { limits, results, strict = false, valid, warnings = [] } = report
+  const { anomalies = [], limits, results, strict = false, valid, warnings = [] } = report
   if (valid) {
     return "valid"
+  }
+  if (anomalies.some(({ isOverlooked }) => isOverlooked)) {
+    return "invalid"
   }
   if (results.validity === "unknown") {
     return strict && warnings.some(({ name }) => !untested.has(name)) ? "invalid" : "unknown"

@@ -29,7 +29,7 @@ export const anomalies = (
 
 const malformed = ({ call, errors }: Late, options: TestOptions): ReadonlyArray<Anomaly> => {
   const { problem } = errors.find(({ code }) => code === undefined) ?? {}
-  const facts = { node: nodeName(call.invocation, options), f: call.invocation.f }
+  const facts = { node: nodeName(call.invocation, options), f: call.invocation.f, isLate: true } as const
   return problem === undefined
     ? []
     : [found({ kind: "malformed-reply", ...facts, problem: `it is a late error whose ${problem}` }, entries(call))]

@@ -87,15 +87,16 @@ export const check = (
     return Elle.flawless(inTheEnd)
   }
   const order = listOrder(transactions)
+  const [ambiguous] = requestedWriters(transactions).ambiguous
   // Bugs that Maelstrom does not report.
   const warnings = [
     ...changedTransactions(transactions),
     ...impossibleReads(transactions),
-    ...tornTransactions(transactions, order),
+    // An element that was appended twice does not identify its transaction.
+    ...(ambiguous === undefined ? tornTransactions(transactions, order) : []),
     ...lostAppends(transactions),
     ...inTheEnd
   ]
-  const [ambiguous] = requestedWriters(transactions).ambiguous
   if (ambiguous !== undefined) {
     return Elle.undecided(transactions, ambiguous, warnings)
   }

@@ -29,7 +29,7 @@ import {
 } from "../checkers/elle/Transaction.ts"
 import { readersOf, versionOrder, type VersionOrderOptions, writersOf } from "../checkers/elle/Versions.ts"
 import { visibilityAnomalies } from "../checkers/elle/Visibility.ts"
-import { impossibleOrders } from "../checkers/elle/WriteOrders.ts"
+import { impossibleOrders, inEveryOrder } from "../checkers/elle/WriteOrders.ts"
 import { changedTransactions, dirtyWrites, impossibleReads, unseenOwnWrites } from "../checkers/elle/Warnings.ts"
 import type { ClientBinding, History } from "../record/History.ts"
 import { divergence } from "../checkers/FinalState.ts"
@@ -104,10 +104,11 @@ export const check = (
   const more =
     judgement.reported.length === 0 ? further(transactions, forbidden, options.consistencyModels, overlooked) : []
   // An empty graph only lacks the dependencies that Elle infers.
-  const isFound = more.length > 0 || judgement.reported.some(([type]) => type !== "empty-transaction-graph")
-  return withCauses(
-    Elle.verdict(judgement, [...overlooked, ...more, ...(isFound ? [] : impossibleOrders(transactions, forbidden))])
-  )
+  const isFound = judgement.reported.some(([type]) => type !== "empty-transaction-graph")
+  const orders = isFound ? [] : impossibleOrders(transactions, forbidden)
+  // The further inferences explain a violation better, but only the search of all orders proves it.
+  const proved = orders.some(({ finding }) => finding?.isInEveryOrder) ? more.map(inEveryOrder) : more
+  return withCauses(Elle.verdict(judgement, [...overlooked, ...(more.length > 0 ? proved : orders)]))
 }
 
 /**

@@ -55,11 +55,17 @@ export const impossibleOrders = (
     } else if (outcome === "unknown") {
       found = [Finding.found({ kind: "undecided-writes", model: friendlyName(part.model) })]
     } else if (outcome !== undefined) {
-      found = [explain(history, part, outcome)]
+      found = [inEveryOrder(explain(history, part, outcome))]
     }
   }
   return found
 }
+
+/** Notes in an anomaly that its history has no order of writes which satisfies the models. */
+export const inEveryOrder = (anomaly: Anomaly): Anomaly => ({
+  ...anomaly,
+  finding: { ...anomaly.finding!, isInEveryOrder: true }
+})
 
 const explain = (history: TransactionHistory, { model }: AcyclicPart, cycles: ReadonlyArray<Cycle>): Anomaly => {
   if (cycles.length === 1) {

@@ -41,6 +41,7 @@ export type Descriptions = { readonly [kind: string]: Description }
  * - `key`, `value`: the log or register, and the value in question.
  * - `transactions`: the last history entries of T1, T2, …
  * - `cases`: the number of cases, of which this case is the shortest.
+ * - `isInEveryOrder`: a search has proved that no order of the writes satisfies the consistency models.
  * - `log`: lines that the node logged.
  */
 export interface Common {
@@ -51,6 +52,7 @@ export interface Common {
   readonly value?: unknown
   readonly transactions?: ReadonlyArray<number>
   readonly cases?: number
+  readonly isInEveryOrder?: true
   readonly log?: ReadonlyArray<string>
 }
 

@@ -126,7 +126,7 @@ export const logs = {
   "rewound-poll": {
     name: "nonmonotonic-poll",
     headline: "A log was read twice.",
-    meaning: "With --strict, an empty poll may lie between the two.",
+    meaning: "An empty poll may lie between the two.",
     sentence: (facts: OneRecord & Client & { offset: string; reached: string }, { by }) =>
       `A poll of ${log(facts)}${by(facts.process)} went back to ${canonical(facts.value)} at offset ${facts.offset}, ` +
       `though the client had read up to offset ${facts.reached}`
@@ -202,7 +202,7 @@ export const logs = {
   "phantom-commit": {
     headline: "No client committed that.",
     meaning: "A node lists an offset that no client can have committed. A client would skip records from there.",
-    sentence: (facts: Log & { listed: string; highest?: string | undefined }) =>
+    sentence: (facts: Log & { listed: string; highest?: string | undefined; skipsRecords?: boolean }) =>
       `A node answered that offset ${facts.listed} of ${log(facts)} is committed, though no client can have ` +
       `committed ${facts.highest === undefined ? "anything" : `more than ${facts.highest}`}`,
     calls: ofCommits
@@ -220,6 +220,15 @@ export const logs = {
     sentence: (facts: Commit & { acknowledger: string }, { at }) =>
       `${facts.acknowledger} acknowledged a commit of offset ${facts.committed} of ${log(facts)}${at(facts.since)}, ` +
       `but ${facts.node} lists ${facts.listed ?? "none"} later${at(facts.entry)}`
+  },
+  "refused-commit": {
+    headline: "A commit was refused.",
+    meaning: "A node refused commit_offsets in a test without faults. Maelstrom can fail such a node with poll-skip.",
+    sentence: ({ count, error }: { count: number; error: string }) =>
+      `${count === 1 ? "A commit_offsets was refused" : `${count} commit_offsets were refused, for instance`} with ${error}. ` +
+      "Maelstrom's client has moved past the polled records by then, so Maelstrom can fail this node with poll-skip",
+    inGeneral: "a commit has to be repeated until the store holds its offset or a higher one.",
+    calls: ["commit_offsets"]
   },
   "unanswered-final-list": {
     headline: "A final request failed.",

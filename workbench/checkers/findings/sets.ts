@@ -42,7 +42,8 @@ export const sets = {
     headline: "No client sent that.",
     meaning: "A read contains a value that no client had sent by then.",
     sentence: ({ node, value }: Read) => `A read of ${node} holds ${canonical(value)}, which no client had sent`,
-    inGeneral: "a read may contain only the values that clients sent, and nothing else from their messages.",
+    inGeneral:
+      "a read may contain only the values that the clients of this test sent: nothing else from their messages, and no data of an earlier test.",
     isRoot: true
   },
   "wrong-type": {

@@ -246,7 +246,7 @@ export const transactions = {
   },
   "future-read": {
     headline: "A value was read before it was written.",
-    meaning: "A transaction read its own later write, or with --strict a write that had not begun.",
+    meaning: "A transaction read its own later write, or a write that had not begun.",
     sentence: (facts: Version & { isOwn: boolean }, { T }) =>
       `${T(1)} read ${observed(facts)} before ` +
       (facts.isOwn
@@ -258,7 +258,8 @@ export const transactions = {
     meaning: "A transaction read a value that no client ever wrote to that key.",
     sentence: (facts: Version, { T }) =>
       `${T(1)} read ${observed(facts)}, ` +
-      `${facts.over === "lists" ? "which no client ever appended" : "a value that no client ever wrote"} there`
+      `${facts.over === "lists" ? "which no client ever appended" : "a value that no client ever wrote"} there`,
+    inGeneral: "a key is null until a client of this test writes it. A node must not keep the data of an earlier test."
   },
   "fractured-read": {
     ...contradiction,

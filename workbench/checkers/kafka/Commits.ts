@@ -10,7 +10,14 @@ import { firstWhere } from "../../data/Sorted.ts"
 import { type ClientBinding, type ClientOperation, nodeIndex, nodeName } from "../../record/History.ts"
 import * as Integer from "../../data/Integer.ts"
 import type { AnomalyCase } from "./AnomalyCase.ts"
-import { type Completion, highestOffset, type Log, type Observations, type Placement } from "./Observations.ts"
+import {
+  type Completion,
+  highestOffset,
+  indexFrom,
+  type Log,
+  type Observations,
+  type Placement
+} from "./Observations.ts"
 
 /** The highest offset that may have been committed, or -1 for none, and the poll that may have committed it. */
 interface Commit {
@@ -88,8 +95,8 @@ const committedBy = (placements: ReadonlyArray<Placement>): Integer.Integer =>
   placements.some(({ offset }) => offset === undefined) ? Number.POSITIVE_INFINITY : highestOffset(placements, 0)
 
 /**
- * `phantom-commit`: a node returned a committed offset that no client can have committed, and from which a client would
- * skip records.
+ * `phantom-commit`: a node returned a committed offset that no client can have committed. A client that resumes there
+ * `skipsRecords` if the log has a record between that offset and the highest possible commit.
  */
 export const phantomCommits = (observations: Observations, commits: Commits): ReadonlyArray<AnomalyCase> =>
   committedLists(observations).flatMap(({ log, offset, operation }): AnomalyCase | [] => {
@@ -104,7 +111,8 @@ export const phantomCommits = (observations: Observations, commits: Commits): Re
             key: log.key,
             entry: operation.index,
             listed: `${offset}`,
-            highest: highest.offset < 0 ? undefined : `${highest.offset}`
+            highest: highest.offset < 0 ? undefined : `${highest.offset}`,
+            skipsRecords: indexFrom(log, Integer.plus(highest.offset, 1)) < indexFrom(log, offset)
           })
         }
   })

@@ -121,6 +121,8 @@ const advance = (
 ): AnomalyCase | undefined => {
   const first = placements.find((placement) => placement.offset !== undefined)
   if (first === undefined) {
+    // A client goes on to poll every log that a reply has named, even without records.
+    getOrInsert(positions, log, (): Position => ({ next: Number.POSITIVE_INFINITY, since: "unknown", origin: poll }))
     return undefined
   }
   const position = positions.get(log)

@@ -1,5 +1,6 @@
 /** Makes the report page of a stored run from its files. */
 import { Effect, FileSystem, Option } from "effect"
+import { list } from "../../data/list.ts"
 import * as PageData from "../../pages/data/PageData.ts"
 import * as ReportPage from "../../pages/data/ReportPage.ts"
 import * as PageFile from "../../pages/files/PageFile.ts"
@@ -7,6 +8,7 @@ import { reportOf } from "../../plan/execute.ts"
 import { runner } from "../../plan/PackageManager.ts"
 import * as TestReport from "../../plan/TestReport.ts"
 import { quoted } from "../../plan/Text.ts"
+import * as Overlooked from "../../checkers/Overlooked.ts"
 import type { TestRecord } from "../../run/TestProgram.ts"
 import * as TurningPoint from "../../search/TurningPoint.ts"
 import * as JepsenLog from "../../stored-runs/JepsenLog.ts"
@@ -37,7 +39,9 @@ export const make = Effect.fn("RunPage.make")(function* (run: StoredRun.StoredRu
     })
     return yield* PageFile.make(folder, summary, { ...own.options, ...record })
   }
-  const { history, messages, options, report } = yield* judgeStored(run)
+  const { history, messages, options, report: judged } = yield* judgeStored(run)
+  const hasVerdict = own === undefined ? run.names.includes("results.edn") : !TestReport.isUnjudged(own.results)
+  const report = hasVerdict ? withStoredVerdict(judged) : judged
   const { challenge, strategy } = own ?? (yield* JepsenLog.subject(folder))
   const summary = ReportPage.summary({ ...report, challenge, strategy }, { files })
   return yield* PageFile.make(folder, summary, {
@@ -56,15 +60,40 @@ export const names = Effect.fn("RunPage.names")(function* (folder: string) {
 })
 
 /**
+ * A new report on a run that Maelstrom, or a release without stored options, has judged. Both overlooked some
+ * anomalies, so the page lists those among the warnings, and says that `check` fails on them.
+ */
+const withStoredVerdict = (report: TestReport.TestReport): TestReport.TestReport => {
+  const { limits, remarks = [], results, strict } = report
+  const { own: anomalies = [], overlooked = [] } = Object.groupBy(report.anomalies, ({ isOverlooked }) =>
+    isOverlooked ? "overlooked" : "own"
+  )
+  if (overlooked.length === 0) {
+    return report
+  }
+  const names = list(overlooked.map(({ name }) => name))
+  return {
+    ...report,
+    valid: results.validity === true && !strict && limits.every(({ ok }) => ok),
+    anomalies,
+    warnings: [...overlooked, ...report.warnings],
+    remarks: [
+      `This page has the verdict that the run was stored with. glomers check also fails it for ${names}.`,
+      ...remarks.filter((remark) => remark !== Overlooked.remark)
+    ]
+  }
+}
+
+/**
  * A report whose anomalies have facts. A run stored without them is judged again. If that finds other anomalies, as for
- * a run that was stopped, the stored messages are kept.
+ * a run that was stopped or for a warning that is an anomaly today, the stored messages are kept.
  */
 const withFacts = (report: TestReport.TestReport, record: TestRecord): TestReport.TestReport => {
   const plan = TestReport.planOf(report)
   const isOld = [...report.anomalies, ...report.warnings].some(({ finding }) => finding === undefined)
   const { anomalies, warnings } = plan !== undefined && isOld ? reportOf(plan, record) : report
   const namesOf = (all: typeof anomalies) => [...new Set(all.map(({ name }) => name))].toSorted().join()
-  return namesOf([...anomalies, ...warnings]) === namesOf([...report.anomalies, ...report.warnings])
+  return namesOf(anomalies) === namesOf(report.anomalies) && namesOf(warnings) === namesOf(report.warnings)
     ? { ...report, anomalies, warnings }
     : report
 }

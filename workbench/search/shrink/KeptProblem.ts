@@ -14,14 +14,14 @@ import { type WorkloadName, workloads } from "../../workloads/Workloads.ts"
 
 /** The problem to shrink a run for. Undefined if no problem of the run shows a bug. */
 export const of = (report: TestReport, history: History): Evidence | undefined => {
-  const { warnings, workload } = report
+  const { anomalies, workload } = report
   const main = mainProblem(report)
   if (main === undefined || !mayRestOnRefusals(workload, main)) {
     return main
   }
   const kind = main.finding?.kind === "never-succeeded" ? main.finding.f : undefined
   const wasRefused = history.some((each) => each.f === kind && isRefusal(each))
-  const wrongRefusals = wasRefused ? warnings.filter(({ name }) => name === "wrong-refusal") : []
+  const wrongRefusals = wasRefused ? anomalies.filter(({ name }) => name === "wrong-refusal") : []
   const tested = byWeight(problemsOf(report)).filter((each) => !isUntested(each))
   return [...wrongRefusals, ...tested].find((each) => showsBug(workload, history, each))
 }

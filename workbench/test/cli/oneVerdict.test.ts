@@ -124,6 +124,18 @@ layer(NodeServices.layer, { excludeTestServices: true })(
       )
     )
 
+    it.effect("give one verdict for wrong nodes whose histories Maelstrom's checkers accept", () =>
+      Effect.gen(function* () {
+        const store = { workload: "lin-kv", nodeCount: 1, rate: 30, timeLimit: "3 seconds" } as const
+        const alone = ["--node-count", "1", "--rate", "30", "--time-limit", "3", "--nemesis", ""]
+        yield* assertVerdict("invalid", "lin-kv", programNamed("forgets-keys"), alone, store)
+        yield* assertVerdict("invalid", "3a", programNamed("answers-init-twice"), alone, {
+          ...store,
+          workload: "broadcast"
+        })
+      })
+    )
+
     it.effect("give one verdict for a run over a limit", () =>
       assertVerdict("over limit", "3e", programNamed("sends-twice"), ["--time-limit", "1.5", "--recovery", "2"], {
         workload: "broadcast",

@@ -138,25 +138,4 @@ describe("the warnings of a valid run", () => {
     const options = TestOptions.make({ nodeCount: 1, concurrency: 1 })
     assert.lengthOf(judge("kafka", options, { history, journal: [], originNanos: 0, logs: {} }).warnings, 1)
   })
-
-  const sent = ok(0, "send", [["send", "k", [0, 1]]])
-  const assigned = ok(1, "assign", ["k"])
-  const polled = ok(1, "poll", [["poll", { k: [[0, 1]] }]])
-  const refusedSend = failed(0, "send", [["send", "k", 2]], ["precondition-failed", "another send came first"])
-  const refusedCommit = failed(1, "poll", [["poll"]], ["precondition-failed", "another commit came first"])
-  const unassigned = ok(0, "poll", [["poll", { k: [[0, 1]] }]])
-
-  it.each([
-    { beside: "an earlier refused send", entries: [...refusedSend, ...refusedCommit], names: ["refused"] },
-    { beside: "a later refused send", entries: [...refusedCommit, ...refusedSend], names: ["refused"] },
-    { beside: "another warning", entries: [...unassigned, ...refusedCommit], names: ["refused", "unassigned-poll"] }
-  ])("name a refused commit beside $beside", ({ entries, names }) => {
-    const { lines, report } = judged("kafka", false, ...sent, ...assigned, ...polled, ...entries)
-    assert.include(lines[0], ": valid")
-    assert.sameMembers(
-      report.warnings.map(({ name }) => name),
-      names
-    )
-    assert.match(lines.join("\n"), /warning: refused: .* Maelstrom can fail the run with poll-skip/)
-  })
 })

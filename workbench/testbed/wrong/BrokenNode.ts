@@ -12,7 +12,7 @@ export interface BrokenNode {
   readonly finds: string
   /** Other anomalies that the same bug may cause. Any further anomaly would be found for the wrong reason. */
   readonly besides?: ReadonlyArray<string>
-  /** Maelstrom accepts the node, so only `--strict` finds the bug. */
+  /** The finding is a warning, so only `--strict` fails the node. */
   readonly strict?: true
 }
 

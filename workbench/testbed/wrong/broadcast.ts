@@ -81,7 +81,6 @@ const brokenNodes = (make: Correct.Make): Trial["broken"] => [
   {
     bug: "shows a value that nobody sent",
     finds: "phantom",
-    strict: true,
     layer: make({
       alter: (replica) => ({ ...replica, read: Effect.map(replica.read, (values) => [...values, 1_000_000]) })
     })

@@ -39,7 +39,6 @@ export const echo: Trial = {
     {
       bug: "now and then answers without an echo",
       finds: "malformed-reply",
-      strict: true,
       layer: Node.serve(CarelessEcho, ({ echo }) => sometimes(0.1, Effect.succeed({}), Effect.succeed({ echo })))
     },
     {

@@ -171,7 +171,6 @@ export const kafka: Trial = {
       bug: "treats the last record of a log as committed",
       finds: "phantom-commit",
       besides: ["commit-skip"],
-      strict: true,
       layer: Correct.make((broker, logs) => ({
         ...broker,
         committed: ({ keys }) =>

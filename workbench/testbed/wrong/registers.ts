@@ -70,7 +70,6 @@ export const readCommitted: Trial = {
     {
       bug: "now and then answers a write with another value than it was asked to write",
       finds: "changed-write",
-      strict: true,
       layer: make(
         (registers) => (transaction) =>
           Effect.forEach(transaction, (operation, index) => {
@@ -86,7 +85,6 @@ export const readCommitted: Trial = {
     {
       bug: "now and then reads a value that nobody wrote",
       finds: "garbage-read",
-      strict: true,
       layer: make(
         (registers) => (transaction) =>
           Effect.forEach(transaction, (operation) =>

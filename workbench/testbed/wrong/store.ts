@@ -92,7 +92,6 @@ export const store: Trial = {
     {
       bug: "now and then refuses to replace a matching value",
       finds: "wrong-refusal",
-      strict: true,
       layer: make((store) => ({
         ...store,
         cas: (key, from, to) =>
@@ -102,7 +101,6 @@ export const store: Trial = {
     {
       bug: "now and then does not find an existing key",
       finds: "wrong-refusal",
-      strict: true,
       layer: make((store) => ({
         ...store,
         read: (key) => sometimes(0.1, Effect.fail(new KeyDoesNotExist({ text: "not found" })), store.read(key))

@@ -143,7 +143,9 @@ const figures = (report: Parameters<typeof ReportTable.figures>[0]) =>
   ReportTable.figures(report).map(({ name, text }) => ({ name, text }))
 
 /** The names of anomalies. Reports that name no format may have them under other keys. */
-const Found = Schema.optionalKey(Schema.Array(Schema.Struct({ name: Schema.String })))
+const Found = Schema.optionalKey(
+  Schema.Array(Schema.Struct({ name: Schema.String, isOverlooked: Schema.optionalKey(Schema.Literal(true)) }))
+)
 
 /** Programs that use the workbench as a library have workloads of their own, whose results are unknown here. */
 const Summary = Schema.fromJsonString(

@@ -3,6 +3,7 @@ import { type Signal, useSignal } from "@preact/signals"
 import { useEffect, useMemo } from "preact/hooks"
 import * as Finding from "../../../checkers/findings/Finding.ts"
 import { label } from "../../../data/JsonValue.ts"
+import * as Overlooked from "../../../checkers/Overlooked.ts"
 import { ClusterView } from "../../views/ClusterView.tsx"
 import * as Conclusion from "../../data/Conclusion.ts"
 import * as Wiring from "../../data/Wiring.ts"
@@ -20,7 +21,7 @@ import type { Scene } from "./Scene.ts"
 type Props = { readonly data: PageData }
 
 export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
-  const { again, clocks, files, pinpoint, plane, remarks, whole } = data.summary
+  const { again, clocks, files, pinpoint, plane, remarks = [], whole } = data.summary
   const problem = Finding.first(data.summary)
   const isWhole = useSignal(false)
   // A hint cites the steps that are drawn above it. The general statement of a kind is in the card of its problem.
@@ -61,9 +62,11 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
           <Knowledge data={data} />
           {again !== undefined && <Again data={data} again={again} />}
         </div>
-        {remarks?.map((remark) => (
-          <p key={remark}>{remark}</p>
-        ))}
+        {remarks
+          .filter((remark) => remark !== Overlooked.remark)
+          .map((remark) => (
+            <p key={remark}>{remark}</p>
+          ))}
         {clocks !== undefined && <p class="muted">{clocks}</p>}
         {pinpoint !== undefined && <Turn point={pinpoint} end={scene.end} />}
         <Problems data={data} end={scene.end} />
@@ -103,7 +106,7 @@ const linkTo = (file: string): string => file.replace(/^\/+/, "").split(/\/+/).m
 const Proof = ({ data, isWhole }: Props & { readonly isWhole: Signal<boolean> }) => {
   const conclusion = useMemo(() => Conclusion.make(data), [data])
   const { isValid, moment } = conclusion
-  const { settings, verdict } = data.summary
+  const { remarks = [], settings, verdict } = data.summary
   const { headline, lead, strip } = (isWhole.value ? undefined : data.shrunk) ?? { ...conclusion, strip: data.strip }
   return (
     <section class="proof night" aria-label="What happened">
@@ -128,7 +131,7 @@ const Proof = ({ data, isWhole }: Props & { readonly isWhole: Signal<boolean> })
           <Player.Headline said={headline} />
         </h1>
         <p class="lead">
-          {lead}{" "}
+          {lead} {remarks.includes(Overlooked.remark) && `${Overlooked.remark} `}
           {data.shrunk !== undefined && (
             <button class="small" onClick={() => (isWhole.value = !isWhole.value)}>
               Show the {isWhole.value ? "smallest" : "whole"} run

@@ -69,7 +69,7 @@ describe("it.simulate", () => {
       )
       assert.include(message, `\nTo run it again: ${again}\n`)
       assert.deepInclude(JSON.parse(results), {
-        format: { name: "run", version: 6, since: "0.7.0" },
+        format: { name: "run", version: 7, since: "0.11.0" },
         version: manifest.version,
         workload: "g-counter",
         seed: 3,
