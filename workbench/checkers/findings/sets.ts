@@ -43,7 +43,7 @@ export const sets = {
     meaning: "A read contains a value that no client had sent by then.",
     sentence: ({ node, value }: Read) => `A read of ${node} holds ${canonical(value)}, which no client had sent`,
     inGeneral:
-      "a read may contain only the values that the clients of this test sent: nothing else from their messages, and no data of an earlier test.",
+      "a read may contain only the values that clients sent in this test: nothing else from their messages, and no data of an earlier test.",
     isRoot: true
   },
   "wrong-type": {
