@@ -40,10 +40,10 @@ describe("ProcessTest", () => {
 
   it.live("says which field of a reply is missing, and which is unknown", () =>
     Effect.gen(function* () {
-      const { results, warnings } = yield* judged("broadcast", "reads-in-wrong-shape", single, "another-field")
+      const { anomalies, results } = yield* judged("broadcast", "reads-in-wrong-shape", single, "another-field")
       assert.strictEqual(results.stats.byF["read"]!.okCount, 0)
       assert.match(
-        warnings.find(({ name }) => name === "malformed-reply")!.message,
+        anomalies.find(({ name }) => name === "malformed-reply")!.message,
         /^A reply of n0 to read is malformed: read_ok of n0: messages is missing, expected a list; value is unknown, got \[/
       )
     })

@@ -53,7 +53,7 @@ export const run = Effect.fnUntraced(function* (
     }
     problems.push(...Retransmissions.remarks(record, options).map((remark) => `seed ${seed}: ${remark}`))
     // An unknown verdict blames no node: a fault may have lasted for the whole test.
-    if (results.validity === false || warnings.length > 0) {
+    if (results.validity === false || warnings.length > 0 || anomalies.some(({ isOverlooked }) => isOverlooked)) {
       problems.push(...[...anomalies, ...warnings].map(({ message, name }) => `seed ${seed}: ${name}: ${message}`))
     }
   }
