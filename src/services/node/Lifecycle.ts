@@ -41,6 +41,11 @@ export const ShutdownGrace = Context.Reference<Duration.Duration>("glomers/servi
   defaultValue: () => Duration.millis(50)
 })
 
+/** How long a node whose start has failed goes on refusing requests with the reason. Only a process waits for this. */
+export const RefusalTime = Context.Reference<Duration.Duration>("glomers/services/node/RefusalTime", {
+  defaultValue: () => Duration.zero
+})
+
 /** Makes the lifecycle of a node that is not initialised yet. */
 export const make = Effect.fnUntraced(function* (
   timers: Timers["Service"],

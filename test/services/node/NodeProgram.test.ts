@@ -144,6 +144,17 @@ describe("NodeProgram", () => {
       })
     )
 
+    it.effect("refuses later requests with the reason if building fails, until its time for that is over", () =>
+      Effect.gen(function* () {
+        const settings = Layer.succeed(Lifecycle.RefusalTime, Duration.seconds(1))
+        const node = yield* TestNode.run(Layer.effectDiscard(new Abort({ text: "no disk" })), { settings })
+        isError(yield* node.init, 14, "no disk")
+        isError(yield* node.ask({ type: "echo", echo: 1 }), 14, "no disk")
+        yield* TestClock.adjust("1 second")
+        assert.strictEqual((yield* Effect.flip(Fiber.join(node.program)))._tag, "Abort")
+      })
+    )
+
     it.effect("fails the program even if the input ends before building the challenge fails", () =>
       Effect.gen(function* () {
         const late = Effect.andThen(Effect.sleep(10), new Abort({ text: "no room for this node" }))
