@@ -20,11 +20,13 @@ export const make = (data: PageData): ReadonlyArray<KeyFigure> => {
   const requests = operations.outcome
   const { info: unanswered, ok = [] } = Object.groupBy(requests, (outcome) => outcome)
   const isPerfect = ok.length === requests.length
+  // A single node sends no messages to other nodes. Latencies leave out lost values, which never are in every answer.
+  const isMeaningful = (name: string) =>
+    name === "msgs/op" ? nodeCount > 1 : missing === 0 && summary.lostValues === undefined
   return [
     isComplete && { value: String(all), meaning: "values, and every node has them all" },
     missing > 0 && part(missing, all, "values are missing on at least one node"),
-    // A single node sends no messages to other nodes.
-    ...summary.figures.filter(({ name }) => name in meanings && (nodeCount > 1 || name !== "msgs/op")).map(measured),
+    ...summary.figures.filter(({ name }) => name in meanings && isMeaningful(name)).map(measured),
     losses.count > 0 && part(losses.count, losses.of, "messages between servers were lost"),
     isPerfect && ok.length > 0 && { value: "All", of: String(ok.length), meaning: "requests were answered" },
     !isPerfect && part(ok.length, requests.length, "requests succeeded"),

@@ -21,8 +21,7 @@ export interface PageData {
    * In the order of sending. `src` and `dest` are indexes of `parties`, and `took` is {@link lost} or
    * {@link inFlight} for a message that did not arrive.
    *
-   * `body` is JSON, or empty once the page is full. A long body keeps {@link bodyLength} characters, and one more to
-   * mark the cut. An ellipsis would be the only character beyond Latin-1, and would double the memory of all bodies.
+   * `body` is JSON. In a very large run it may be cut or empty, see `PageBodies`.
    */
   readonly messages: Columns<{ id: number; src: number; dest: number; sent: number; took: number; body: string }>
   /** The number of bodies that were cut or left out. */
@@ -129,13 +128,16 @@ export const readPage = (text: string): PageData => {
 /** The compressed data in the HTML of a page. */
 export const packedIn = (html: string): string => /<script id="run"[^>]*>([^<]*)/.exec(html)?.[1] ?? ""
 
-/** The maximum number of characters that a page shows of a message's body or of a log line. */
+/** The number of characters in the preview of a message's body or of a log line. No shorter body is cut. */
 export const bodyLength = 400
 
 /** A body shortened to fit beside an arrow: its type and its fields, without ids. */
 export const shortText = (body: string): string => {
   const type = /"type":"([^"]*)"/.exec(body)?.[1] ?? ""
-  const rest = body.replaceAll(/,?"(type|msg_id|in_reply_to)":("[^"]*"|\d+)/g, "").replace("{,", "{")
+  const rest = body
+    .slice(0, bodyLength)
+    .replaceAll(/,?"(type|msg_id|in_reply_to)":("[^"]*"|\d+)/g, "")
+    .replace("{,", "{")
   return `${type} ${rest === "{}" ? "" : rest.length > 40 ? `${rest.slice(0, 39)}…` : rest}`
 }
 

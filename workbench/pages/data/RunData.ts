@@ -6,10 +6,11 @@ import * as Trace from "../../record/Trace.ts"
 import * as Finding from "../../checkers/findings/Finding.ts"
 import { allNodes, calls, type ClientBinding, type History, nodeIndex, nodeName } from "../../record/History.ts"
 import * as FaultsInForce from "../../record/FaultsInForce.ts"
-import { type Journal, SentMessage } from "../../record/Journal.ts"
+import type { Journal } from "../../record/Journal.ts"
 import { isClient } from "../../record/isClient.ts"
 import type { Watch } from "../../world/guests/Watch.ts"
 import { epochMillis } from "../../world/time/VirtualTime.ts"
+import * as PageBodies from "./PageBodies.ts"
 import { bodyLength, type Cut, inFlight, lost, type PageData, type Summary } from "./PageData.ts"
 import * as Strip from "./Strip.ts"
 
@@ -22,8 +23,7 @@ export interface RecordedRun extends ClientBinding, Trace.Source {
   readonly watch?: Watch
 }
 
-/** The maximum total length of bodies, and of log lines. Porcupine's users complain of pages of 1.5 GB. */
-const maxBodies = 12_000_000
+/** The maximum total length of log lines. */
 const maxLines = 2_000_000
 
 export const make = (summary: Summary, run: RecordedRun): PageData => {
@@ -38,15 +38,7 @@ export const make = (summary: Summary, run: RecordedRun): PageData => {
   const seen = [...new Set(transfers.flatMap(({ message }) => [message.src, message.dest]))]
   const parties = [...new Set<string>([...nodes, ...seen.filter((name) => !isClient(name)), ...seen])]
   const placeOf = new Map(parties.map((name, index) => [name, index]))
-  let room = maxBodies
-  let shortened = 0
-  const bodies = transfers.map(({ message }) => {
-    const text = message instanceof SentMessage ? message.start(bodyLength + 1) : JSON.stringify(message.body)
-    const kept = room > 0 ? text.slice(0, bodyLength + 1) : ""
-    shortened += kept.length > bodyLength || kept.length < text.length ? 1 : 0
-    room -= kept.length
-    return kept
-  })
+  const { bodies, shortened } = PageBodies.make(transfers.map(({ message }) => message))
   const reads = setReads(run.history)
   const finals = new Map(reads.flatMap(({ read }) => (read.final ? [[nodeName(read, run), read.value]] : [])))
   const finalReads = Array.from(finals, ([node, values]) => ({

@@ -74,9 +74,11 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
       move(time < from || time > to ? time - (from + to) / 2 : 0)
     }
   }
-  const pointAt = ({ offsetX: x, offsetY: y }: MouseEvent) => {
-    const index = Scene.messageAt(geometry.value, scene, { x, y }, isMarked.value)
-    hovered.value = index === undefined ? undefined : { index, x, y }
+  const messageAt = ({ offsetX: x, offsetY: y }: MouseEvent) =>
+    Scene.messageAt(geometry.value, scene, { x, y }, isMarked.value)
+  const pointAt = (event: MouseEvent) => {
+    const index = messageAt(event)
+    hovered.value = index === undefined ? undefined : { index, x: event.offsetX, y: event.offsetY }
   }
 
   // A search moves to its first match, unless a match is in view. The reader may then move on.
@@ -137,6 +139,12 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
           </button>
         </span>
       </div>
+      {data.shortened > 0 && (
+        <p class="muted incomplete">
+          To stay small, this page has only part of the text of {data.shortened} of the {data.messages.id.length}{" "}
+          messages, so a search can miss them. The run’s file of messages has all text.
+        </p>
+      )}
       <div class="diagram">
         <canvas
           ref={canvas}
@@ -170,9 +178,9 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
               drag.current = { x: event.clientX, moved: true }
             }
           }}
-          onPointerUp={() => {
+          onPointerUp={(event) => {
             if (drag.current?.moved === false) {
-              chosen.value = hovered.value?.index
+              chosen.value = messageAt(event)
             }
             drag.current = undefined
           }}
@@ -190,7 +198,7 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
             class="tip"
             style={{ left: `${Math.min(hovered.value.x + 14, width.value - 330)}px`, top: `${hovered.value.y + 14}px` }}
           >
-            <Message data={data} index={hovered.value.index} />
+            <Message data={data} index={hovered.value.index} length={bodyLength} />
           </div>
         )}
       </div>
@@ -277,7 +285,7 @@ const Chosen = ({ data, index }: { readonly data: PageData; readonly index: numb
       <div>
         {messages.map((other) => (
           <div key={other} class={other === index ? "exchanged picked" : "exchanged"}>
-            <Message data={data} index={other} />
+            <Message data={data} index={other} length={Infinity} />
             {other !== index && <button onClick={() => (chosen.value = other)}>Follow</button>}
           </div>
         ))}
@@ -310,7 +318,14 @@ const logged = ({ logs, messages, parties }: PageData, exchanged: ReadonlyArray<
   return logs.filter(({ at, node }) => at >= from - 1000 && at <= to && nodes.has(node))
 }
 
-const Message = ({ data, index }: { readonly data: PageData; readonly index: number }) => {
+interface MessageProps {
+  readonly data: PageData
+  readonly index: number
+  /** The maximum number of characters that are shown of the body. */
+  readonly length: number
+}
+
+const Message = ({ data, index, length }: MessageProps) => {
   const { body, dest, sent, src, took } = data.messages
   return (
     <div class="message">
@@ -323,12 +338,15 @@ const Message = ({ data, index }: { readonly data: PageData; readonly index: num
             ? "still in flight at the end"
             : `arrived after ${(took[index]! / 1000).toFixed(1)} ms`}
       </span>
-      <pre>{truncate(body[index]!, bodyLength) || "(left out: the page would be too large)"}</pre>
+      <pre tabIndex={length === Infinity ? 0 : -1}>
+        {truncate(body[index]!, length) || "(left out: the page would be too large)"}
+      </pre>
     </div>
   )
 }
 
-const idIn = (text: string, key: string) => new RegExp(`"${key}":(\\d+)`).exec(text)?.[1]
+/** An id at the cut of a body may lack digits, and follows again after the cut. */
+const idIn = (text: string, key: string) => new RegExp(`"${key}":(\\d+)(?!\\d| \\.)`).exec(text)?.[1]
 
 /** The indexes of a message and of its request or replies, in the order in which they were sent. */
 const exchange = ({ messages: { body, dest, sent, src, took } }: PageData, index: number): ReadonlyArray<number> => {

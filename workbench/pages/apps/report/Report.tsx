@@ -88,11 +88,6 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
           {files.map((file) => (
             <a href={linkTo(file)}>{file}</a>
           ))}
-          {data.shortened > 0 && (
-            <p>
-              To stay small, the page shortens the text of {data.shortened} of the {data.messages.id.length} messages.
-            </p>
-          )}
         </footer>
       </div>
     </>

@@ -26,24 +26,6 @@ describe("the text of a page", () => {
     assert.deepStrictEqual(PageData.readPage(PageData.writePage(data)), data)
   })
 
-  it("uses only Latin-1 for a truncated body, because other characters would double the page's memory", () => {
-    const [src, dest] = [NodeId.make("c0"), NodeId.make("n0")]
-    const summary = { title: "t", settings: [], verdict: "valid", isValid: true, again: "" }
-    const message = { id: 0, src, dest, body: { type: "echo", echo: "a".repeat(1000) } }
-    const data = RunData.make(
-      { ...summary, figures: [], files: [], anomalies: [], warnings: [] },
-      {
-        history: [],
-        journal: [{ timeNanos: 0, event: "send", message, size: 1030 }],
-        originNanos: 0,
-        nodeCount: 1,
-        concurrency: 1
-      }
-    )
-    assert.strictEqual(data.shortened, 1)
-    assert.match(PageData.writePage(data), /^[\n -\xff]*$/)
-  })
-
   it("reads back a page without messages", () => {
     const messages = { id: [], src: [], dest: [], sent: [], took: [], body: [] }
     const data = { messages } as unknown as PageData.PageData

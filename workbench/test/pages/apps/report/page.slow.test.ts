@@ -1,10 +1,11 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, FileSystem } from "effect"
+import { Effect, FileSystem, Stream } from "effect"
 import { ChildProcess } from "effect/process"
 import { join } from "node:path"
 import type { Page } from "playwright-core"
 import { inject } from "vitest"
+import * as LineFile from "../../../../stored-runs/LineFile.ts"
 import { browserPath, open } from "../../../support/pages/Browser.ts"
 
 /** Runs a test with the built program, and opens its page from the disk. */
@@ -15,7 +16,16 @@ const openReport = Effect.fnUntraced(function* (args: ReadonlyArray<string>) {
     stdout: "ignore"
   })
   yield* run.exitCode
-  return yield* open(`file://${join(out, "latest", "report.html")}`)
+  /** The bodies of the run's messages, from its file. */
+  const messages = LineFile.read(join(out, "latest", "messages.jsonl")).pipe(
+    Stream.decodeText(),
+    Stream.splitLines,
+    Stream.map((line) => JSON.parse(line)),
+    Stream.filter(({ event }) => event === "send"),
+    Stream.map(({ message }) => JSON.stringify(message.body)),
+    Stream.runCollect
+  )
+  return { ...(yield* open(`file://${join(out, "latest", "report.html")}`)), messages }
 })
 
 const textOf = (page: Page, selector: string) => Effect.promise(() => page.locator(selector).first().innerText())
@@ -166,21 +176,73 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
 
-  it.live("marks the final reads, shows whole commands, and explains its shading and its shortened messages", () =>
+  it.live(
+    "marks the final reads, shows whole commands, and explains its shading, and gives lost values no latency",
+    () =>
+      Effect.gen(function* () {
+        const { complaints, page } = yield* openReport("3b --strategy flood --nemesis partition --rate 30".split(" "))
+        yield* Effect.promise(() => page.setViewportSize({ width: 1280, height: 800 }))
+        assert.match(yield* textOf(page, ".settings"), /Flags --rate 30 --nemesis partition$/)
+        assert.match(yield* textOf(page, ".strip li:has(.after)"), /^After the operations.*read/s)
+        const isWhole = page
+          .locator(".command code")
+          .first()
+          .evaluate((code) => code.scrollWidth <= code.clientWidth)
+        assert.isTrue(yield* Effect.promise(() => isWhole))
+        yield* unfold(page, "Over time")
+        assert.match(yield* textOf(page, ".shading"), /a fault was in force: partition\.$/)
+        assert.notInclude(yield* textOf(page, "main"), "was in every answer")
+        assert.deepStrictEqual(complaints, [])
+      }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+
+  it.live.each([
+    { test: "6b", text: '"type":"replicate' },
+    { test: "5a", text: '"type":"poll_ok"' }
+  ])("finds every message of $test that has the text $text, and links the longest to its request", ({ test, text }) =>
     Effect.gen(function* () {
-      const { complaints, page } = yield* openReport("3b --strategy flood --nemesis partition --rate 30".split(" "))
-      yield* Effect.promise(() => page.setViewportSize({ width: 1280, height: 800 }))
-      assert.match(yield* textOf(page, ".settings"), /Flags --rate 30 --nemesis partition$/)
-      assert.match(yield* textOf(page, ".strip li:has(.after)"), /^After the operations.*read/s)
-      const isWhole = page
-        .locator(".command code")
-        .first()
-        .evaluate((code) => code.scrollWidth <= code.clientWidth)
-      assert.isTrue(yield* Effect.promise(() => isWhole))
-      yield* unfold(page, "Over time")
-      assert.match(yield* textOf(page, ".shading"), /a fault was in force: partition\.$/)
-      assert.match(yield* textOf(page, "footer p"), /shortens the text of \d+ of the \d+ messages/)
+      const { complaints, messages, page } = yield* openReport([test])
+      const expected = (yield* messages).filter((body) => body.includes(text))
+      assert.isAbove(expected.filter((body) => body.indexOf(text) > 400).length, 10)
+      yield* unfoldDiagram(page)
+      const search = page.getByLabel("Search messages")
+      yield* Effect.promise(() => search.fill(text))
+      assert.match(yield* textOf(page, ".bar [role=status]"), new RegExp(`^${expected.length} of `))
+      assert.strictEqual(yield* Effect.promise(() => page.locator(".incomplete").count()), 0)
+
+      const replies = (yield* messages).filter((body) => body.includes("in_reply_to"))
+      const longest = replies.reduce((one, other) => (other.length > one.length ? other : one))
+      yield* Effect.promise(() => search.fill(longest.slice(-100)).then(() => search.press("Enter")))
+      assert.strictEqual(yield* textOf(page, ".picked pre"), longest)
+      assert.strictEqual(yield* Effect.promise(() => page.locator(".exchanged").count()), 2)
       assert.deepStrictEqual(complaints, [])
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+
+  it.live("says at the search that a very large run lacks text, and still links a cut reply to its request", () =>
+    Effect.gen(function* () {
+      const { page } = yield* openReport("3a --rate 400 --time-limit 40".split(" "))
+      yield* unfoldDiagram(page)
+      assert.match(yield* textOf(page, ".bar + .incomplete"), /only part of the text of \d+ of the \d+ messages/)
+      const search = page.getByLabel("Search messages")
+      yield* Effect.promise(() => search.fill(" ... ").then(() => search.press("Enter")))
+      assert.strictEqual(yield* Effect.promise(() => page.locator(".exchanged").count()), 2)
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+
+  it.live("selects the message under a finger, which has not hovered over it", () =>
+    Effect.gen(function* () {
+      const { page } = yield* openReport(["1"])
+      yield* unfoldDiagram(page)
+      const canvas = page.locator(".diagram canvas")
+      yield* Effect.promise(() => canvas.scrollIntoViewIfNeeded())
+      const box = (yield* Effect.promise(() => canvas.boundingBox()))!
+      const touch = yield* Effect.promise(() => page.context().newCDPSession(page))
+      // The first message is at the left end of the lanes, between those of the clients and of the node.
+      const touchPoints = [{ x: box.x + 78, y: box.y + 76 }]
+      yield* Effect.promise(() => touch.send("Input.dispatchTouchEvent", { type: "touchStart", touchPoints }))
+      yield* Effect.promise(() => touch.send("Input.dispatchTouchEvent", { type: "touchEnd", touchPoints: [] }))
+      assert.match(yield* textOf(page, ".picked pre"), /"type":"(echo|init)/)
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
 
