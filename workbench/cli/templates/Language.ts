@@ -23,6 +23,8 @@ export interface Language {
   readonly bundled?: { readonly build: string; readonly bin: string }
   /** The command that builds the program with a race detector, and the program that it builds. */
   readonly withRaceDetector?: { readonly build: string; readonly bin: string }
+  /** The patterns of the files that the commands above write, for `.gitignore`. */
+  readonly generated: ReadonlyArray<string>
   /** The file with the handlers to fill in. */
   readonly handlers: string
   /** A further item for the list that ends the project's README. */
@@ -46,6 +48,7 @@ export const languages = {
     build: "npm install",
     bin: "./main.ts",
     bundled: { build: "node bundle.mjs", bin: "bundle/main.mjs" },
+    generated: ["/node_modules/", "/bundle/"],
     handlers: "node.ts",
     advice:
       "Node runs the files as they are, so imports of your files end in `.ts`, " +
@@ -60,6 +63,7 @@ export const languages = {
     test: "node --test",
     simulated: (test) => [`${test} --bin ./node.mjs --simulated`],
     bin: "./node.mjs",
+    generated: ["/node_modules/"],
     handlers: "node.mjs",
     reply: (field) => (field === undefined ? "{}" : `{ ${field[0]}: ${json[field[1]]} }`)
   },
@@ -68,6 +72,7 @@ export const languages = {
     simulated: (test) => [`${test} --bin ./node.py --simulated # needs Linux and a C compiler`],
     needsLinux: true,
     bin: "./node.py",
+    generated: ["__pycache__/"],
     handlers: "node.py",
     reply: (field) => (field === undefined ? "{}" : `{"${field[0]}": ${json[field[1]]}}`)
   },
@@ -80,6 +85,7 @@ export const languages = {
     build: "go build -o node .",
     bin: "./node",
     withRaceDetector: { build: "go build -race -o node-race .", bin: "./node-race" },
+    generated: ["/node", "/node-race", "/node.wasm"],
     handlers: "main.go",
     reply: (field) => (field === undefined ? "Body{}" : `Body{"${field[0]}": ${go[field[1]]}}`)
   },
@@ -93,6 +99,7 @@ export const languages = {
     ],
     build: "cargo build --release",
     bin: "target/release/node",
+    generated: ["/target/"],
     handlers: "src/main.rs",
     reply: (field) => (field === undefined ? "object([])" : `object([("${field[0]}", ${rust[field[1]]})])`)
   },
@@ -103,6 +110,7 @@ export const languages = {
       `${test} --bin ./node.rb --simulated`
     ],
     bin: "./node.rb",
+    generated: ["/node_modules/"],
     handlers: "node.rb",
     reply: (field) => (field === undefined ? "{}" : `{ ${field[0]}: ${json[field[1]]} }`)
   },
@@ -112,6 +120,7 @@ export const languages = {
     needsLinux: true,
     build: buildJava,
     bin: "./node",
+    generated: ["/classes/"],
     handlers: "Main.java",
     reply: (field) => (field === undefined ? "Map.of()" : `Map.of("${field[0]}", ${java[field[1]]})`)
   }
