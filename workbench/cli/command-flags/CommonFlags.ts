@@ -1,6 +1,7 @@
 /** Flags that several commands share, including the flags of tests. */
 import { Effect, Option } from "effect"
 import { Argument, type Command, Flag } from "effect/cli"
+import { availableParallelism } from "node:os"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { checked, toggle, whole } from "../../plan/test-flags/Flags.ts"
 
@@ -44,7 +45,7 @@ const choices = challenges.map((challenge) => [challenge.id, challenge] as const
 
 export const cores = whole("cores", { min: 1, max: 1000 }).pipe(
   Flag.withDescription("Number of tests to run at the same time (default: the number of cores)"),
-  Flag.withDefault(Effect.sync(() => navigator.hardwareConcurrency))
+  Flag.withDefault(Effect.sync(availableParallelism))
 )
 
 /** An address of this machine, and a port; 0 for any free port. */

@@ -23,6 +23,7 @@ import type { RpcClientError } from "effect/rpc/RpcClientError"
 import { realpathSync } from "node:fs"
 import { finished } from "node:stream/promises"
 import * as WorkerThreads from "node:worker_threads"
+import { availableParallelism } from "node:os"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { maxBytes } from "../../world/guests/Limits.ts"
 import { NodeFailed } from "../../world/hosts/NodeHost.ts"
@@ -41,7 +42,7 @@ import * as Heap from "../process/Heap.ts"
 import * as StoppedShrinking from "./StoppedShrinking.ts"
 
 /** Starts a thread for each core of this machine, but no more than there are tests to run. */
-export const makeFor = (tests: number) => make(Math.min(navigator.hardwareConcurrency, tests))
+export const makeFor = (tests: number) => make(Math.min(availableParallelism(), tests))
 
 /** Each call waits for the next free thread, so any number of them may be made at once. */
 export interface ThreadPool {

@@ -18,12 +18,15 @@ export interface Ending {
  */
 export const start = Effect.fnUntraced(function* (
   args: ReadonlyArray<string>,
-  options: { readonly node?: string | undefined; readonly env?: Record<string, string> } = {}
+  options: { readonly node?: string | undefined; readonly env?: Record<string, string>; readonly cwd?: string } = {}
 ) {
   const { executable } = yield* Bundle
   const child = yield* Effect.acquireRelease(
     Effect.sync(() =>
-      spawn(options.node ?? process.execPath, [executable, ...args], { env: { ...process.env, ...options.env } })
+      spawn(options.node ?? process.execPath, [executable, ...args], {
+        cwd: options.cwd,
+        env: { ...process.env, ...options.env }
+      })
     ),
     (child) => Effect.sync(() => child.kill("SIGKILL"))
   )
