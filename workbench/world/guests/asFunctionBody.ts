@@ -1,0 +1,61 @@
+/** Rewrites a module as the body of a function, in which every statement stays in its line. */
+import type * as Acorn from "acorn"
+import { simple } from "acorn-walk"
+import { MagicString } from "magic-string"
+import { bindingsOf, declaredBy, nameOf, replace } from "./ModuleSyntax.ts"
+
+/**
+ * The body loads modules with `__require` and `__import`, exports to `__exports`, and has `import.meta` in `__meta`. It
+ * passes each value that it throws, and the position of that statement, through `__throwing`.
+ */
+export const asFunctionBody = (source: string, tree: Acorn.Program): string => {
+  const text = new MagicString(source.replace(/^#!/, "//"))
+  const hoisted = tree.body.flatMap((statement, index) => rewrite(text, statement, `__import${index}`))
+  simple(tree, {
+    ImportExpression: ({ start }) => void text.update(start, start + "import".length, "__import"),
+    MetaProperty: (node) => (node.meta.name === "import" ? replace(text, node, "__meta") : undefined),
+    ThrowStatement: ({ argument: { end, start }, loc }) =>
+      void text
+        .prependRight(start, " __throwing((")
+        .appendLeft(end, `), "${loc!.start.line}:${loc!.start.column + 1}")`)
+  })
+  return `${hoisted.join("")}${text.toString()}`
+}
+
+/** Rewrites an import or an export. Returns the statements that have to run before all others. */
+const rewrite = (text: MagicString, node: Acorn.Program["body"][number], loader: string): ReadonlyArray<string> => {
+  const loaded = `${loader}()`
+  if ("source" in node && node.source) {
+    // The error for a missing module gets the line of this function. Safari would omit the frame of a tail call.
+    replace(text, node, `function ${loader}() { const loaded = __require(${node.source.raw}); return loaded }`)
+  }
+  switch (node.type) {
+    case "ImportDeclaration":
+      return [`${loaded};`, bindingsOf(node, loaded)]
+    case "ExportAllDeclaration":
+      return [node.exported ? exporting(nameOf(node.exported), loaded) : `Object.assign(__exports, ${loaded});`]
+    case "ExportNamedDeclaration":
+      if (!node.source) {
+        replace(text, { start: node.start, end: node.declaration?.start ?? node.end }, ";")
+      }
+      return [
+        ...declaredBy(node).map((name) => exporting(name, name)),
+        ...node.specifiers.map(({ exported, local }) =>
+          exporting(nameOf(exported), node.source ? `${loaded}[${JSON.stringify(nameOf(local))}]` : nameOf(local)!)
+        )
+      ]
+    case "ExportDefaultDeclaration": {
+      const names = declaredBy(node)
+      const end = text.original.indexOf("default", node.start) + "default".length
+      replace(text, { start: node.start, end }, names.length > 0 ? ";" : "__exports.default =")
+      text.appendRight(node.end, ";")
+      return names.map((name) => exporting("default", name))
+    }
+    default:
+      return []
+  }
+}
+
+/** Exports are getters, since a module may export a name before declaring it. */
+const exporting = (name: string | undefined, value: string): string =>
+  `Object.defineProperty(__exports, ${JSON.stringify(name)}, { enumerable: true, get: () => ${value} });`
