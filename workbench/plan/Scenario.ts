@@ -3,7 +3,7 @@
  */
 import { type Challenge, offered } from "../../src/challenges/Challenge.ts"
 import { flagArguments, withSamples } from "./Challenges.ts"
-import { quoted } from "./Text.ts"
+import * as Arguments from "./test-flags/Arguments.ts"
 
 /** Flags by name, without dashes; a switch has the value `true`. An absent flag has the challenge's official value. */
 export interface Flags {
@@ -16,44 +16,41 @@ export interface Scenario {
   readonly flags: Flags
 }
 
-/** The scenario of arguments of `glomers test`. */
+/** The scenario of valid arguments of `glomers test`. Arguments that a user has typed need `parseScenario`. */
 export const fromArguments = (words: ReadonlyArray<string>): Scenario => {
-  const flags: Record<string, string> = {}
-  let challenge = ""
-  for (let index = 0; index < words.length; index++) {
-    const word = words[index]!
-    const [, name, value] = /^--([^=]+)(?:=([^]*))?$/.exec(word) ?? []
-    if (name === undefined) {
-      challenge = word
-    } else if (value !== undefined || words[index + 1] === undefined || words[index + 1]!.startsWith("--")) {
-      flags[name] = value ?? "true"
-    } else {
-      flags[name] = words[++index]!
-    }
-  }
-  return { challenge, flags }
+  const args = Arguments.parsable(Arguments.own(words)).map(Arguments.withLongName)
+  const [challenge = ""] = Arguments.without(args, () => true)
+  const values = Arguments.values(args)
+  // Only `--node` can have several values.
+  const flags = Arguments.flagsIn(args).map((flag) => [flag.replace(/^--/, ""), values.get(flag)?.join(",") ?? "true"])
+  return { challenge, flags: Object.fromEntries(flags) }
 }
 
 /** The arguments of `glomers test`. */
 export const toArguments = ({ challenge, flags }: Scenario): ReadonlyArray<string> => [
   ...(challenge === "" ? [] : [challenge]),
-  ...Object.entries(flags).flatMap(([name, value]) => (value === "true" ? [`--${name}`] : [`--${name}`, value]))
+  ...Object.entries(flags).flatMap(([name, text]) =>
+    Arguments.switches.has(`--${name}`)
+      ? [text === "true" ? `--${name}` : `--${name}=${text}`]
+      : valuesOf(name, text).flatMap((value) => [`--${name}`, value])
+  )
 ]
 
-/** Splits a command line into words. Quotes hold a word together. */
+/** The values of a scenario's flag. */
+export const valuesOf = (name: string, text: string): ReadonlyArray<string> =>
+  name === "node" ? text.split(",") : [text]
+
+/** Splits a command line into words, as a shell does. Quotes hold a word together, and may begin within it. */
 export const split = (text: string): ReadonlyArray<string> =>
-  Array.from(text.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g), ([, double, single, bare]) => double ?? single ?? bare ?? "")
+  (text.match(/(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|\S)+/g) ?? []).map((word) =>
+    word.replaceAll(
+      /"((?:\\.|[^"\\])*)"|'([^']*)'|\\(.)/g,
+      (_, double?: string, single?: string, escaped?: string) =>
+        double?.replaceAll(/\\(["\\])/g, "$1") ?? single ?? escaped!
+    )
+  )
 
-/** The scenario as a command for a shell. */
-export const toCommand = (scenario: Scenario): string => quoted(["npx", "glomers", "test", ...toArguments(scenario)])
-
-/** The scenario for a terminal, where a program has to be named: without one, our own nodes would run. */
-export const withProgram = ({ challenge, flags }: Scenario, bin: string): Scenario => ({
-  challenge,
-  flags: { bin, simulated: "true", ...flags }
-})
-
-/** The scenario of such a command, which a comment may follow; undefined for any other command. */
+/** The scenario of a line `npx glomers test …`, which a comment may follow; undefined for any other command. */
 export const fromCommand = (line: string): Scenario | undefined => {
   const [npx, glomers, test, ...rest] = split(line.replace(/\s# .*$/, ""))
   const scenario = fromArguments(rest)

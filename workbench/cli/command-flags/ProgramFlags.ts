@@ -3,6 +3,7 @@ import { Console, Effect, Exit, Option } from "effect"
 import { type Command, Flag } from "effect/cli"
 import type { ProgramNodes } from "../../plan/TestPlan.ts"
 import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
+import { argumentsWithoutProgram } from "../../plan/test-flags/Operands.ts"
 import * as CommonFlags from "./CommonFlags.ts"
 
 const bin = CommonFlags.path("bin", "a program")
@@ -31,7 +32,7 @@ export const nodes = Effect.fnUntraced(function* ({ bin, simulated }: ProgramFla
     return yield* nodesOf(bin.value, args, simulated)
   }
   if (args.length > 0) {
-    return yield* cannotRun("arguments after -- require --bin: they are passed to the program")
+    return yield* cannotRun(argumentsWithoutProgram)
   }
   return simulated ? yield* cannotRun("--simulated requires --bin") : undefined
 })

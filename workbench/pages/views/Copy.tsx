@@ -14,7 +14,7 @@ export const Copy = ({ name, text }: { readonly name: string; readonly text: () 
  * Browsers offer the Clipboard API only to pages that use HTTPS or are local. Other pages, such as those of `glomers
  * serve` on another machine, need the older command.
  */
-const copyText = (text: string): Promise<void> => {
+export const copyText = (text: string): Promise<void> => {
   // Undefined on such pages, despite its type.
   const clipboard = navigator.clipboard as Clipboard | undefined
   if (clipboard !== undefined) {

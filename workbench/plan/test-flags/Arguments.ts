@@ -107,7 +107,7 @@ const withValue = (arg: string): string => {
  */
 export const lastOfEach = (args: Arguments): Arguments => {
   const { parts, trailing } = walk(args, (flag) => !everywhere.switches.includes(flag))
-  const flags = parts.map(({ flag }) => (flag === "-w" ? "--workload" : flag))
+  const flags = parts.map(({ flag }) => flag && withLongName(flag))
   const kept = parts.filter((_, index) => {
     const flag = flags[index]
     const isRepeatable = flag === "--bin" ? args[0] === "compare" : repeatable.has(flag ?? "")
@@ -117,7 +117,15 @@ export const lastOfEach = (args: Arguments): Arguments => {
 }
 
 /** The flags that may be repeated, besides `--bin` of `compare`. */
-const repeatable: ReadonlySet<string> = new Set(["--node", "-n"])
+const repeatable: ReadonlySet<string> = new Set(["--node"])
+
+/** Replaces the short name of a flag by its long name. `arg` must be {@link explicit}. */
+export const withLongName = (arg: string): string =>
+  arg.replace(/^-w(?==|$)/, "--workload").replace(/^-n(?==|$)/, "--node")
+
+/** The flags among {@link explicit} arguments, by their long names. An unknown word with one dash keeps that dash. */
+export const flagsIn = (args: Arguments): ReadonlyArray<string> =>
+  own(args).flatMap((arg) => (/^-+[a-z]/i.test(arg) ? withLongName(arg).replace(/^---/, "-").split("=", 1) : []))
 
 /** The values of each flag among arguments of Maelstrom, in order. Switches have none. */
 export const values = (args: Arguments): ReadonlyMap<string, ReadonlyArray<string>> => {

@@ -43,6 +43,9 @@ export const interpret = Effect.fnUntraced(function* (
   return { challenge: operands[0], programArguments: trailing }
 })
 
+/** The refusal of arguments for a program in a test that has no program. */
+export const argumentsWithoutProgram = "arguments after -- require --bin: they are passed to the program"
+
 /** The problem if the word at `index` is a flag, and is followed by a value that this flag does not take. */
 const strayValue = (word: string, index: number, words: Arguments.Arguments): ReadonlyArray<string> => {
   const [next = "", second = ""] = words.slice(index + 1)

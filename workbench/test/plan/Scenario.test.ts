@@ -21,11 +21,17 @@ describe("a scenario", () => {
     assert.deepStrictEqual(Scenario.fromArguments(Scenario.split(`--rate=5 3b --strict --seed "1"`)), scenario)
   })
 
+  it("is split into the words that were quoted for a shell", () => {
+    const words = ["it's", "", 'a "b" c', "--name=a b", String.raw`back\slash`, '[{"f":"read"}]']
+    assert.deepStrictEqual(Scenario.split(quoted(words)), words)
+  })
+
   it("survives a round trip through a URL and the command line", () => {
     for (const { hash } of playgroundLinks) {
       const scenario = fromLink(hash)!
       assert.deepStrictEqual(fromLink(`#${Scenario.toLink(scenario)}`), scenario)
-      assert.deepStrictEqual(Scenario.fromCommand(`${Scenario.toCommand(scenario)} # invalid`), scenario)
+      const command = `npx glomers test ${quoted(Scenario.toArguments(scenario))} # invalid`
+      assert.deepStrictEqual(Scenario.fromCommand(command), scenario)
     }
     assert.isUndefined(Scenario.fromCommand("npx glomers compare 3e"))
   })

@@ -1,5 +1,6 @@
 /** The page that starts a test, with the settings of a stored run if it is repeated. */
-import { fromArguments, type Scenario, split, toArguments } from "../../../plan/Scenario.ts"
+import { fromArguments, split } from "../../../plan/Scenario.ts"
+import { quoted } from "../../../plan/Text.ts"
 import { ScenarioForm } from "../../views/ScenarioForm.tsx"
 import { Page, useLoaded } from "./Page.tsx"
 import { choices, run, start } from "./Server.ts"
@@ -27,8 +28,12 @@ export const NewTestPage = ({ command, from }: Props) => {
   const { found, problem } = useLoaded(() => load({ command, from }))
   const title = from === null ? "Run a test" : "Run again with …"
   const form = found.value
-  const submit = (scenario: Scenario) =>
-    start(toArguments(scenario), form?.program === undefined || "strategy" in scenario.flags ? null : from).then(
+  const hasProgram = (words: ReadonlyArray<string>) =>
+    form?.program !== undefined && !("strategy" in fromArguments(words).flags)
+  const commandOf = (words: ReadonlyArray<string>) =>
+    quoted(["glomers", "test", ...words, ...(hasProgram(words) ? ["--bin", "./node.mjs", "--simulated"] : [])])
+  const submit = (words: ReadonlyArray<string>) =>
+    start(words, hasProgram(words) ? from : null).then(
       () => location.assign("/"),
       ({ message }: Error) => (problem.value = message)
     )
@@ -38,7 +43,7 @@ export const NewTestPage = ({ command, from }: Props) => {
       {form?.isUnknown === true && <p>{from} does not say how it was run. Choose a test yourself.</p>}
       {form !== undefined && (
         <div class="card">
-          <ScenarioForm {...form} usualSeed="default" onSubmit={submit} />
+          <ScenarioForm {...form} usualSeed="default" commandOf={commandOf} onSubmit={submit} />
         </div>
       )}
     </Page>

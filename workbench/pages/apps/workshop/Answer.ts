@@ -5,6 +5,7 @@ import type { Progress } from "../../../run/TestProgram.ts"
 import type { NodeFailed } from "../../../world/hosts/NodeHost.ts"
 import type { PageData } from "../../data/PageData.ts"
 import type { Conclusion } from "../../data/Conclusion.ts"
+import type { Suspect } from "./EndlessLoop.ts"
 
 /**
  * The number of official tests that a program has to pass: the run of `glomers test --strict`, and then runs with
@@ -12,10 +13,11 @@ import type { Conclusion } from "../../data/Conclusion.ts"
  */
 export const officialTests = 20
 
-/** A node as its source files, the main module first, or as WebAssembly. */
-export type Program =
+/** A node as its source files, the main module first, or as WebAssembly. `name` is its file in a terminal. */
+export type Program = { readonly name?: string } & (
   | { readonly files: Readonly<Record<string, string>>; readonly wasm?: never }
   | { readonly wasm: ArrayBuffer }
+)
 
 /** A scenario to run, with the visitor's program or else our own nodes. */
 export interface Test {
@@ -24,30 +26,43 @@ export interface Test {
 }
 
 /**
- * A test, or the text of a `results.json`. Instead of running the test once, a `search` repeats the official test until
- * it fails, finds the moment at which the test went wrong, or finds the smallest run that fails.
+ * A test, the text of a `results.json`, or the arguments of a form. Instead of running the test once, a `search`
+ * repeats the official test until it fails, or finds the moment at which the test went wrong, the smallest run that
+ * fails, or an endless loop.
  */
-export type Request = (Test & { readonly search?: "failure" | "moment" | "smallest" }) | { readonly stored: string }
+export type Request =
+  | (Test & { readonly search?: "failure" | "moment" | "smallest" | "loop" })
+  | { readonly stored: string }
+  | { readonly words: ReadonlyArray<string> }
 
-/**
- * The worker answers a stored run with its scenario. `problem` completes a sentence that begins with the name of a
- * node, or is a sentence if `node` is absent.
- */
+/** The worker answers a stored run and a form with their scenario. It announces each official test with `testing`. */
 export type Answer =
   | { readonly kind: "progress"; readonly progress: Progress }
   | { readonly kind: "judging" }
-  | { readonly kind: "passed"; readonly tests: number; readonly isOver: boolean }
+  | { readonly kind: "testing"; readonly passed: number; readonly scenario: Scenario }
+  | { readonly kind: "passed" }
+  | { readonly kind: "looping"; readonly suspect: Suspect }
   | { readonly kind: "moment"; readonly point?: TurningPoint; readonly run?: Judged; readonly isOver: boolean }
   | { readonly kind: "judged"; readonly run: Judged }
   | { readonly kind: "watched"; readonly run: Judged | undefined }
   | { readonly kind: "opened"; readonly scenario: Scenario }
+  | Refused
   | Failed
 
-/** A test without a verdict. */
+/** A test or a file that the page cannot run, whatever the program does. */
+export interface Refused {
+  readonly kind: "refused"
+  readonly problem: string
+}
+
+/** A test that ended without a verdict because of its program. */
 export interface Failed extends Pick<NodeFailed, "exchange" | "line" | "log"> {
   readonly kind: "failed"
+  /** Completes a sentence that begins with the name of the `node`, or is a sentence about the whole run. */
   readonly problem: string
   readonly node?: string
+  /** The line of the program that printed the refused `line`, or that never ended. */
+  readonly at?: number | undefined
 }
 
 /** A run with its verdict. */

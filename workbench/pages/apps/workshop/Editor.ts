@@ -3,7 +3,8 @@ import { defaultKeymap, history, historyKeymap } from "@codemirror/commands"
 import { javascript } from "@codemirror/lang-javascript"
 import { bracketMatching, HighlightStyle, indentOnInput, syntaxHighlighting } from "@codemirror/language"
 import { setDiagnostics } from "@codemirror/lint"
-import { EditorState, type Line, StateEffect, StateField, type Text } from "@codemirror/state"
+import { presentableDiff } from "@codemirror/merge"
+import { EditorState, type Line, StateEffect, StateField, type Text, Transaction } from "@codemirror/state"
 import { Decoration, type DecorationSet, EditorView, keymap, lineNumbers } from "@codemirror/view"
 import { tags } from "@lezer/highlight"
 import type { Mark } from "../../data/Strip.ts"
@@ -57,7 +58,10 @@ export const make = ({ onChange, onRun }: { readonly onChange: () => void; reado
     EditorView.contentAttributes.of({ "aria-label": "Your program, in JavaScript", tabindex: "0" }),
     // The page opens a dropped file. CodeMirror would also paste it into the program.
     EditorView.domEventHandlers({ drop: ({ dataTransfer }) => dataTransfer?.files[0] !== undefined }),
-    EditorView.updateListener.of(({ docChanged }) => docChanged && onChange()),
+    EditorView.updateListener.of(({ docChanged, transactions }) => {
+      const isOwn = transactions.some((transaction) => transaction.annotation(Transaction.remote) !== true)
+      return docChanged && isOwn ? onChange() : undefined
+    }),
     // The page names Ctrl on every system. On a Mac, "Mod" is Cmd.
     keymap.of(["Ctrl-Enter", "Mod-Enter"].map((key) => ({ key, run: () => (onRun(), true) }))),
     keymap.of([...defaultKeymap, ...historyKeymap])
@@ -73,17 +77,21 @@ export const make = ({ onChange, onRun }: { readonly onChange: () => void; reado
       left.set(shown, view.state.update({ effects: setNotes.of(Decoration.none) }).state)
       shown = name
       const before = left.get(name)
-      const isSame = before !== undefined && compared === undefined && before.doc.toString() === text
+      const isKnown = before !== undefined && compared === undefined
       const marks =
         compared === undefined
           ? []
           : EditorView.decorations.compute(["doc"], ({ doc }) =>
               Decoration.set(newLines(doc, compared).map(({ from }) => isNew.range(from)))
             )
-      view.setState(isSame ? before : EditorState.create({ doc: text, extensions: [...extensions, marks] }))
+      view.setState(
+        isKnown ? following(before, text).state : EditorState.create({ doc: text, extensions: [...extensions, marks] })
+      )
       const [first] = compared === undefined ? [] : newLines(view.state.doc, compared)
       view.dispatch({ effects: first === undefined ? [] : EditorView.scrollIntoView(first.from, { y: "center" }) })
     },
+    /** Takes over the text of another tab. The cursor stays in its place, and only own edits can be undone. */
+    follow: (text: string): void => view.dispatch(following(view.state, text)),
     /** Replaces the whole text, which can be undone. */
     write: (insert: string): void => view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert } }),
     /** Marks the line of a mistake if it is known, and removes the previous mark. */
@@ -114,6 +122,17 @@ export const make = ({ onChange, onRun }: { readonly onChange: () => void; reado
     }
   }
 }
+
+/** Changes only the parts of a document that differ from `text`, outside the history for undo. */
+const following = (state: EditorState, text: string): Transaction =>
+  state.update({
+    changes: presentableDiff(state.doc.toString(), text, { scanLimit: 5000 }).map(({ fromA, fromB, toA, toB }) => ({
+      from: fromA,
+      to: toA,
+      insert: text.slice(fromB, toB)
+    })),
+    annotations: [Transaction.remote.of(true), Transaction.addToHistory.of(false)]
+  })
 
 const setNotes = StateEffect.define<DecorationSet>()
 

@@ -1,24 +1,29 @@
 /** Runs and judges a scenario as `glomers test` does, with a visitor's program or with our own nodes. */
-import { Duration, Effect, Schema } from "effect"
+import { Duration, Effect, Result, Schema } from "effect"
 import { type Judged, officialTests, type Program, type Test } from "./Answer.ts"
+import { commandOf, fileOf } from "./commandOf.ts"
+import * as EndlessLoop from "./EndlessLoop.ts"
 import { errorsIn } from "./errorsIn.ts"
-import { tasks } from "./tasks.ts"
+import { makeWitness, Stopped, withPrinter } from "./Stopped.ts"
+import { ownLimitOf, tasks } from "./tasks.ts"
 import * as ReportPage from "../../data/ReportPage.ts"
 import * as RunData from "../../data/RunData.ts"
 import * as Spread from "../../../explain/Spread.ts"
 import * as Conclusion from "../../data/Conclusion.ts"
-import { cannotRun } from "../../../plan/CannotRun.ts"
+import { type CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
 import { execute, Programs, reportOf, watched } from "../../../plan/execute.ts"
 import { findSmallest, reportOfSmallest } from "../../../search/findSmallest.ts"
-import { type Scenario, toCommand, withProgram } from "../../../plan/Scenario.ts"
-import { planOf, scenarioOf, seedFlag } from "../../../plan/ScenarioPlan.ts"
+import { type Scenario, toArguments } from "../../../plan/Scenario.ts"
+import { planOf, scenarioOf } from "../../../plan/ScenarioPlan.ts"
 import type { TestPlan } from "../../../plan/TestPlan.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
 import { usualSeed } from "../../../plan/TestRequest.ts"
 import { failureOf, tryFuture } from "../../../search/tryFuture.ts"
 import * as TurningPoint from "../../../search/TurningPoint.ts"
 import * as BrowserScript from "../../../world/guests/BrowserScript.ts"
+import type * as Guest from "../../../world/guests/Guest.ts"
 import * as Wasi from "../../../world/guests/Wasi.ts"
+import type { NodeFailed } from "../../../world/hosts/NodeHost.ts"
 import * as SimulatedTest from "../../../run/SimulatedTest.ts"
 import { notStarted, type Progress, type TestRecord } from "../../../run/TestProgram.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
@@ -30,11 +35,13 @@ import { workloads } from "../../../workloads/Workloads.ts"
 const calm = ({ messages, seconds }: Progress) =>
   messages <= 60_000 + 10_000 * seconds
     ? Effect.void
-    : cannotRun(
-        `Your nodes sent ${messages} messages in less than ${(Math.floor(seconds * 10) + 1) / 10} s. Does a node pass on ` +
+    : new Stopped({
+        text:
+          `Your nodes sent ${messages} messages in less than ${(Math.floor(seconds * 10) + 1) / 10} s. Does a node pass on ` +
           "a message that it has had already? Does every node pass on each message to all others? Are old values sent " +
-          "again one by one, and not in one message?"
-      )
+          "again one by one, and not in one message?",
+        log: []
+      })
 
 /** Stops runs that need too much memory in a page: reads return everything written so far, so they keep growing. */
 const small = ({ messages, operations, seconds }: Progress) =>
@@ -62,7 +69,10 @@ const compile = Effect.fnUntraced(function* (wasm: ArrayBuffer) {
   return problem === undefined ? module : yield* cannotRun(`This program ${problem}.`)
 })
 
-/** Plans a test, and lets `use` run it with its program. `isSearch`: the test is part of a search for failures. */
+/**
+ * Plans a test, and lets `use` run it with its program. `isSearch`: the test is part of a search for failures. Fails
+ * with `Stopped` if the program is at fault, and otherwise with `CannotRun`.
+ */
 const planned = Effect.fnUntraced(function* <A, Eff extends Effect.Effect<unknown, unknown>>(
   { program, scenario }: Test,
   use: (plan: TestPlan) => Generator<Eff, A, never>,
@@ -70,13 +80,36 @@ const planned = Effect.fnUntraced(function* <A, Eff extends Effect.Effect<unknow
 ) {
   const guest =
     program && (program.wasm ? Wasi.program(yield* compile(program.wasm)) : BrowserScript.program(program.files))
-  const bin = program?.wasm ? "./node.wasm" : "./node.mjs"
-  const plan = yield* planOf(scenario, guest && { kind: "guest", bin, args: [], digest: "" }, isSearch)
-  return yield* Effect.gen(() => use(plan)).pipe(
-    Effect.provideService(Programs, (plan, setting) =>
-      SimulatedTest.run(guest!, workloads[plan.workload], plan.options, setting)
-    )
+  const plan = yield* planOf(scenario, program && nodesOf(program), isSearch)
+  const witness = makeWitness()
+  const tested = Effect.provideService(
+    Effect.gen(() => use(plan)),
+    Programs,
+    (plan, setting) => witness.run(guest!, (each) => simulate(each, plan, setting))
   )
+  const result = yield* Effect.result(tested)
+  if (Result.isSuccess(result)) {
+    return result.success
+  }
+  const error = witness.explain(result.failure as CannotRun | NodeFailed | Stopped)
+  const isOfScript = error instanceof Stopped && program !== undefined && program.wasm === undefined
+  return yield* Effect.fail(isOfScript ? yield* withPrinter(error, guest!, (each) => simulate(each, plan)) : error)
+})
+
+const nodesOf = (program: Program) => ({ kind: "guest", bin: fileOf(program), args: [], digest: "" }) as const
+
+const simulate = <E = never>(program: Guest.Program, plan: TestPlan, setting?: SimulatedTest.Controls<E>) =>
+  SimulatedTest.run(program, workloads[plan.workload], plan.options, setting)
+
+/** Repeats a test that never ended, and reports the loop in which it is stuck until the worker is stopped. */
+export const findLoop = Effect.fn("NodeRun.findLoop")(function* (
+  { program, scenario }: Test,
+  onSuspect: (suspect: EndlessLoop.Suspect) => void
+) {
+  if (program !== undefined && program.wasm === undefined) {
+    const plan = yield* planOf(scenario, nodesOf(program))
+    yield* simulate(EndlessLoop.program(program.files, onSuspect), plan, { guard: calm })
+  }
 })
 
 /** Runs and judges a scenario. With the flag `shrink`, it returns the smallest run that fails in the same way. */
@@ -124,7 +157,11 @@ export const smallest = (test: Test) =>
 const judge = (plan: TestPlan, record: TestRecord): TestReport.TestReport => {
   const report = reportOf(plan, record)
   const limit = plan.nodes.kind === "guest" ? tasks[plan.challenge ?? ""]?.mostMessages : undefined
-  return limit === undefined ? report : TestReport.withLimits(report, { serverMessagesPerOperation: limit })
+  if (limit === undefined) {
+    return report
+  }
+  const remarks = [...(report.remarks ?? []), ownLimitOf(plan.challenge!)!]
+  return TestReport.withLimits({ ...report, remarks }, { serverMessagesPerOperation: limit })
 }
 
 const judgedOf = (
@@ -135,8 +172,7 @@ const judgedOf = (
   pinpoint?: TurningPoint.TurningPoint
 ): Judged => {
   const setting = { ...record, ...plan.options }
-  const seeded = { ...scenario, flags: { ...scenario.flags, ...seedFlag(plan) } }
-  const again = toCommand(plan.nodes.kind === "guest" ? withProgram(seeded, plan.nodes.bin) : seeded)
+  const again = commandOf(toArguments(scenario), plan.nodes.kind === "guest" ? plan.nodes.bin : undefined)
   const surroundings = { ...ReportPage.example(report, record), again, files: [], ...(pinpoint && { pinpoint }) }
   const data = RunData.make(ReportPage.summary(report, surroundings), setting)
   const logged = Object.values(record.logs).flat().join("\n")
@@ -153,21 +189,22 @@ const judgedOf = (
   }
 }
 
-/** Runs the official tests of a challenge, and returns the first run that fails. */
+/** Runs the official tests of a challenge, and returns the first run that fails. `onTest` precedes each test. */
 export const confirm = Effect.fn("NodeRun.confirm")(function* (
   challenge: string,
   program: Program | undefined,
-  onPassed: (tests: number) => void = () => {},
+  onTest: (passed: number, scenario: Scenario) => void = () => {},
   tests = officialTests
 ) {
   for (const [passed, seed] of (yield* officialSeeds(challenge)).slice(0, tests).entries()) {
     const scenario: Scenario = { challenge, flags: { strict: "true", seed: String(seed) } }
     const test = function* (plan: TestPlan) {
+      // As in a search, messages may have random priorities in place of latencies.
+      const flags = { ...scenario.flags, ...(plan.options.changePoints !== undefined && { search: "pct" }) }
+      onTest(passed, { challenge, flags })
       // Official tests are exempt from the limit of a run's size.
       const record = yield* execute(plan, { guard: calm })
       const report = judge(plan, record)
-      // As in a search, messages may have random priorities in place of latencies.
-      const flags = { ...scenario.flags, ...(plan.options.changePoints !== undefined && { search: "pct" }) }
       return report.valid ? undefined : judgedOf({ challenge, flags }, plan, record, report)
     }
     // The usual seed runs as on the command line, and seed 0 as in a link. Only the others search.
@@ -175,7 +212,6 @@ export const confirm = Effect.fn("NodeRun.confirm")(function* (
     if (failed !== undefined) {
       return failed
     }
-    onPassed(passed + 1)
   }
   return undefined
 })

@@ -2,7 +2,8 @@
  * Runs programs of visitors where they can do no harm: in a worker of a sandboxed frame, which has an origin of its own
  * and a policy that forbids it the network.
  */
-import type { Answer, Request } from "./Answer.ts"
+import type { Answer, Failed, Request } from "./Answer.ts"
+import type { Suspect } from "./EndlessLoop.ts"
 
 /** How often the page checks for a heartbeat, and how long a silence makes it suspect an endless loop, in ms. */
 const pause = 200
@@ -78,6 +79,26 @@ export const make = ({ isIdle = false } = {}) => {
 
   /** Stops the previous run and starts another. `onAnswer` is called until there is a verdict or a failure. */
   const run = (request: Request, onAnswer: (answer: Answer) => void): void => {
+    let scenario = "scenario" in request ? request.scenario : undefined
+    const pass = (answer: Answer) => {
+      scenario = answer.kind === "testing" ? answer.scenario : scenario
+      onAnswer(answer)
+    }
+    // The same test runs once more, with a program that reports its loops.
+    const findLoop = () => {
+      let suspect: Suspect | undefined
+      const end = () => onAnswer(neverEnded(suspect))
+      const note = (answer: Answer) => {
+        suspect = answer.kind === "looping" ? answer.suspect : undefined
+        return answer.kind === "looping" || answer.kind === "progress" ? undefined : end()
+      }
+      start({ ...request, scenario: scenario!, search: "loop" }, note, end)
+    }
+    start(request, pass, findLoop)
+  }
+
+  /** Sends a request, and calls `onSilence` after it has stopped a worker whose heartbeats have ceased. */
+  const start = (request: Request, onAnswer: (answer: Answer) => void, onSilence: () => void): void => {
     stop()
     isBusy = true
     let silence = 0
@@ -95,15 +116,18 @@ export const make = ({ isIdle = false } = {}) => {
         needed = Number.POSITIVE_INFINITY
       } else if (silence > Math.max(patience, needed)) {
         stop()
-        const problem = "Your program never came to an end, and was stopped. Is there a loop that runs for ever?"
-        onAnswer({ kind: "failed", problem, log: [] })
+        onSilence()
       }
     }
     const asked = (receive = (answer) => {
+      // An endless loop reports itself, which is no heartbeat.
+      if (answer.kind === "looping") {
+        return onAnswer(answer)
+      }
       // The first heartbeat arrives once the worker is loaded.
       silence = 0
       clearInterval(watch)
-      const isSearching = "isOver" in answer && !answer.isOver
+      const isSearching = answer.kind === "testing" || (answer.kind === "moment" && !answer.isOver)
       if (answer.kind === "progress" || isSearching) {
         // Our own nodes always terminate.
         watch = "program" in request && request.program === undefined ? 0 : window.setInterval(look, pause)
@@ -116,4 +140,15 @@ export const make = ({ isIdle = false } = {}) => {
   }
 
   return { prepare, stop, run }
+}
+
+const neverEnded = (suspect: Suspect | undefined): Failed => {
+  if (suspect === undefined) {
+    const problem = "Your program never came to an end, and was stopped. Is there a loop that runs for ever?"
+    return { kind: "failed", problem, log: [] }
+  }
+  const problem = suspect.isLoop
+    ? "This loop never came to an end, and was stopped. No message arrives and no timer rings while it runs. Is its condition always true, or is “await” missing?"
+    : "This function was called again and again, and was stopped. No message arrives and no timer rings meanwhile. Does it repeat itself without waiting?"
+  return { kind: "failed", problem, log: [], node: suspect.node, at: suspect.line }
 }

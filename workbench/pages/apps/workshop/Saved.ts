@@ -9,6 +9,8 @@ import { signal } from "@preact/signals"
 import type { Entry, Flags, Scenario } from "../../../plan/Scenario.ts"
 import type { Choices } from "../../data/ServerApi.ts"
 import { unpack as unpackText } from "../../views/unpack.ts"
+import type { Program } from "./Answer.ts"
+import { nameOfFile, savedFile } from "./savedFile.ts"
 import { ids, tasks } from "./tasks.ts"
 
 /** Data that the build of the site has written into the page. */
@@ -25,37 +27,43 @@ export const choices = read("choices") as Choices
 
 export const entryOf = (id: string): Entry | undefined => choices.challenges.find((entry) => entry.id === id)
 
-/** The files of a program, as `glomers init` would lay them out. The comment names the file in errors. */
-export const filesOf = (code: string): Readonly<Record<string, string>> => ({
-  "node.mjs": `${code}\n//# sourceURL=node.mjs`,
-  "maelstrom.mjs": library
+/** A program with its files, as `glomers init` would lay them out. */
+export const programOf = (code: string): Program => ({
+  name: nameOfFile(code),
+  files: { "node.mjs": code, "maelstrom.mjs": library }
 })
 
-/** A program as one file that needs no other: the library takes the place of its import. */
-export const wholeOf = (code: string): string =>
-  `#!/usr/bin/env node\n${code.replace(/^(#!.*\n)+/, "").replace(/^import .* from "\.\/maelstrom\.mjs"$/m, () => library)}`
+/** A program as one file that needs no other. */
+export const wholeOf = (code: string): string => savedFile(code, library)
 
 const wayOf = (id: string): string => programs[tasks[id]!.way]!
 
 /** Texts that the browser refused to store. Other texts are never cached, because other tabs may change them. */
-const session = new Map<string, string>()
+const session = new Map<string, string | undefined>()
 
-const keep = (key: string, text: string): void => {
-  try {
-    localStorage.setItem(key, text)
-    session.delete(key)
-  } catch {
-    session.set(key, text)
-    // Then the browser asks before it closes the page.
-    addEventListener("beforeunload", askToStay)
+/** Whether the page holds texts that the browser has refused to store. */
+export const hasUnsaved = signal(false)
+
+/** Stores a text, or removes it. The texts that were refused before are tried again, since there may be room now. */
+const keep = (key: string, text: string | undefined): void => {
+  session.set(key, text)
+  for (const [key, text] of session) {
+    try {
+      void (text === undefined ? localStorage.removeItem(key) : localStorage.setItem(key, text))
+      session.delete(key)
+    } catch {
+      // The text stays in the page.
+    }
   }
+  hasUnsaved.value = session.size > 0
 }
 
-const askToStay = (event: Event): void => event.preventDefault()
+// The browser asks before it closes a page with such texts.
+addEventListener("beforeunload", (event) => hasUnsaved.peek() && event.preventDefault())
 
 const kept = (key: string): string | undefined => {
   try {
-    return session.get(key) ?? localStorage.getItem(key) ?? undefined
+    return session.has(key) ? session.get(key) : (localStorage.getItem(key) ?? undefined)
   } catch {
     return undefined
   }
@@ -78,6 +86,10 @@ export const solution = "solution"
 
 const origins = ["changed link", "changed solution", "earlier program"] as const
 
+/** Whether a place shows the program of a link, or a draft that was made from such a program. */
+export const isFromLink = ({ code, draft }: Place): boolean =>
+  code !== undefined || draft?.startsWith("changed link") === true
+
 /** The names of a challenge's drafts. The drafts of each origin are numbered from 1. */
 export const draftsOf = (id: string, among: ReadonlyArray<string> = origins): ReadonlyArray<string> =>
   among.flatMap((origin) => {
@@ -95,11 +107,16 @@ export const addDraft = ({ flags, id }: Place, origin: (typeof origins)[number],
   return place
 }
 
-/** The first program of a challenge. Without one of its own, it continues the program that passed the previous one. */
+/**
+ * The first program of a challenge. Without one of its own, it continues the program that passed the previous
+ * challenge, or that is still in its official tests.
+ */
 export const startOf = (id: string): string => {
   const { start } = tasks[id]!
   const before = ids[ids.indexOf(id) - 1]!
-  return start === undefined ? (kept(`workshop ${before} passed`) ?? wayOf(before)) : programs[start]!
+  return start === undefined
+    ? (candidateOf(before) ?? kept(`workshop ${before} passed`) ?? wayOf(before))
+    : programs[start]!
 }
 
 const readPassed = (): ReadonlySet<string> => new Set((kept("workshop passed") ?? "").split(" "))
@@ -109,13 +126,28 @@ export const passed = signal(readPassed())
 
 addEventListener("storage", () => (passed.value = readPassed()))
 
-/** Records or withdraws a pass. `code` is the program that passed, if it was written in the editor. */
-export const setPassed = (id: string, isPassed: boolean, code?: string): void => {
-  if (code !== undefined) {
-    keep(`workshop ${id} passed`, code)
+/** The program of a challenge whose official tests have not ended. */
+export const candidateOf = (id: string): string | undefined => kept(`workshop ${id} candidate`)
+
+/** Stores that program. It is undefined for WebAssembly, which is too large for the storage. */
+export const keepCandidate = (id: string, code: string | undefined): void => keep(`workshop ${id} candidate`, code)
+
+/**
+ * Records the end of the official tests. `code` is their program, if it was written in the editor. A failure withdraws
+ * only a pass of the same program, which releases up to 0.10 granted before those tests.
+ */
+export const settle = (id: string, isPassed: boolean, code: string | undefined): void => {
+  // Another tab may have stored a later candidate.
+  if (candidateOf(id) === code) {
+    keepCandidate(id, undefined)
   }
-  passed.value = new Set([...readPassed(), id].filter((each) => isPassed || each !== id))
-  keep("workshop passed", [...passed.value].join(" "))
+  if (isPassed || (code !== undefined && code === kept(`workshop ${id} passed`))) {
+    if (code !== undefined) {
+      keep(`workshop ${id} passed`, code)
+    }
+    passed.value = new Set([...readPassed(), id].filter((each) => isPassed || each !== id))
+    keep("workshop passed", [...passed.value].join(" "))
+  }
 }
 
 /** The content of the address. */
@@ -161,7 +193,7 @@ export const toHash = ({ flags, id, ...program }: Place): string => {
 }
 
 /** The flags with which a visitor's program is tested: official, strict, and perhaps shorter. */
-const usualFlags = (id: string): Flags => {
+export const usualFlags = (id: string): Flags => {
   const { seed, timeLimit } = tasks[id] ?? {}
   return {
     strict: "true",

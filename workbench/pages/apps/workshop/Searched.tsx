@@ -1,9 +1,6 @@
-/**
- * The results of searches in the background: whether a program that passed also passes the official tests, or until
- * when a failed run could still have ended well.
- */
+/** The result of the search for the moment until which a failed run could still have ended well, and the log. */
 import type { TurningPoint } from "../../../search/TurningPoint.ts"
-import { type Judged, officialTests } from "./Answer.ts"
+import type { Judged } from "./Answer.ts"
 import * as Playback from "./Playback.ts"
 import * as Session from "./Session.ts"
 
@@ -11,17 +8,6 @@ export const Searched = ({ run }: { readonly run: Judged }) => {
   const found = Session.search.value
   if (found === undefined) {
     return null
-  }
-  if (found.kind === "passed") {
-    return (
-      <p class="quiet" role="status">
-        {!run.conclusion.isValid
-          ? `It passed a short test, and fails one of the ${officialTests} official tests.`
-          : found.isOver
-            ? `It also passes ${found.tests} official tests.`
-            : `Official tests passed so far: ${found.tests} of ${officialTests}.`}
-      </p>
-    )
   }
   const { isOver, point } = found
   // The last share belongs to the run itself.

@@ -11,9 +11,10 @@ import { notStarted, type Progress } from "../../../run/TestProgram.ts"
 import type { Conclusion } from "../../data/Conclusion.ts"
 import * as Moment from "../../data/Moment.ts"
 import { isCalm } from "../../views/Player.tsx"
-import { errorOf, errorOfFailed, slipIn } from "./advice.ts"
-import type { Answer, Judged, Test } from "./Answer.ts"
+import { errorOf, type Mistake, whyStopped } from "./advice.ts"
+import type { Answer, Judged, Request, Test } from "./Answer.ts"
 import * as Editor from "./Editor.ts"
+import * as Passes from "./Passes.ts"
 import * as Runner from "./Runner.ts"
 import * as Saved from "./Saved.ts"
 import { tasks } from "./tasks.ts"
@@ -26,14 +27,25 @@ export type View =
   | { readonly kind: "replay"; readonly run: Judged; readonly from: number }
   | { readonly kind: "judged"; readonly run: Judged }
   | { readonly kind: "failed"; readonly text: string; readonly log: ReadonlyArray<string> }
+  | { readonly kind: "refused"; readonly headline: string; readonly text: string }
 
 export const view = signal<View>({ kind: "idle" })
 
 /** The progress of the current run; undefined while nothing runs. */
 export const progress = signal<Progress | "judging" | undefined>(undefined)
 
-/** The result so far of a search in the background: of the official tests after a pass, or for a failure's moment. */
-export const search = signal<Extract<Answer, { readonly isOver: boolean }> | undefined>(undefined)
+/** The result so far of the search for a failure's moment. */
+export const search = signal<Extract<Answer, { readonly kind: "moment" }> | undefined>(undefined)
+
+/** The program on the stage, once it has passed the short test, and the state of its official tests. */
+const candidate = signal<Passes.Candidate | undefined>(undefined)
+export const trial = computed(() => Passes.trials.value.find((each) => each.candidate === candidate.value))
+
+/** The official test that the stage shows in place of the test of the address, because the program has failed it. */
+export const failedTest = signal<Scenario | undefined>(undefined)
+
+/** The test that the stage shows, or that the next run will take. */
+export const scenario = computed(() => failedTest.value ?? Saved.scenarioOf(place.value))
 
 /** The run whose steps explain the failure: the smallest run, or the whole run once its moment is found. */
 export const watched = signal<Judged | "searching" | undefined>(undefined)
@@ -44,9 +56,22 @@ export const hints = signal(0)
 export const runner = Runner.make()
 const background = Runner.make({ isIdle: true })
 
-/** The last test that was run, and the text of the editor at that time. */
+/** The last test that was run, and the text of the editor and the address at that time. */
 let last: Test | undefined
 export let tested = ""
+let testedAt = place.peek()
+
+/** The text of the program on the stage; undefined for WebAssembly and for our own nodes. */
+export const testedCode = (): string | undefined => (last?.program && !last.program.wasm ? tested : undefined)
+
+/** Whether the program on the stage came with a link. */
+export const isFromLink = (): boolean => testedCode() !== undefined && Saved.isFromLink(testedAt)
+
+/** The text of the editor. */
+export const text = signal("")
+
+/** The link that the visitor has made, while the address shows it. */
+export const link = signal<string | undefined>(undefined)
 
 /** A program in WebAssembly that was dropped on the page, in place of the editor's. */
 export const dropped = signal<{ readonly name: string; readonly wasm: ArrayBuffer } | undefined>(undefined)
@@ -71,6 +96,8 @@ const keep = (): void => {
     ending.value = undefined
   }
   isDamaged.value = false
+  text.value = editor.text()
+  link.value = undefined
   // Browsers limit how often the address may change.
   if (location.hash !== Saved.toHash(place.peek())) {
     history.replaceState(undefined, "", Saved.toHash(place.peek()))
@@ -84,6 +111,10 @@ export const replaceProgram = (text: string): void => {
   const { flags, id } = place.peek()
   if (!Object.hasOwn(tasks, id)) {
     return
+  }
+  // The new program is the visitor's own, and the program of a link must not become one of the visitor's.
+  if (Saved.isFromLink(place.peek())) {
+    choose()
   }
   const others = drafts.peek().filter((draft) => draft !== place.peek().draft)
   const known = [text, Saved.startOf(id), ...others.map((draft) => Saved.codeOf({ id, flags, draft }))]
@@ -100,7 +131,8 @@ const catchUp = (): void => {
   const now = place.peek()
   drafts.value = Saved.draftsOf(now.id)
   if (now.code === undefined && Saved.codeOf(now) !== editor.text()) {
-    void showProgram()
+    editor.follow(Saved.codeOf(now))
+    text.value = editor.text()
   }
 }
 
@@ -116,6 +148,7 @@ export const share = async (): Promise<void> => {
   const [code, seen] = [await Saved.pack(text), ending && (await Saved.pack(JSON.stringify(ending)))]
   if (place.peek() === now && editor.text() === text) {
     history.replaceState(Saved.toHash(now), "", Saved.toHash({ id: now.id, flags: now.flags, code, seen }))
+    link.value = location.href
   }
 }
 
@@ -126,8 +159,7 @@ export const ending = signal<SharedResult | undefined>(undefined)
 
 const endingOf = (text: string): SharedResult | undefined => {
   const now = view.peek()
-  const isOfText = last?.program !== undefined && "files" in last.program && tested === text
-  return isOfText && "run" in now
+  return testedCode() === text && "run" in now
     ? { headline: now.run.conclusion.headline, moment: now.run.conclusion.moment }
     : undefined
 }
@@ -162,10 +194,14 @@ export const showProgram = async (): Promise<void> => {
     ending.value = isLost ? undefined : seen
     drafts.value = Saved.draftsOf(now.id)
   })
-  const name = linked === undefined ? `${now.id} ${now.draft}` : "link"
+  const name = `${now.id} ${linked === undefined ? now.draft : now.code}`
   const own = Saved.codeOf({ id: now.id, flags: now.flags })
   editor.show(name, linked ?? Saved.codeOf(place.peek()), isWay.peek() ? own : undefined)
+  text.value = editor.text()
 }
+
+// Each change of the place rewrites the address.
+place.subscribe(() => (link.value = undefined))
 
 /** Shows a draft or the solution, or else the visitor's own program. The run stays on the stage. */
 export const choose = (draft?: string): void => {
@@ -188,12 +224,13 @@ export const isOfficial = (): boolean => Object.keys(place.peek().flags).every((
 export const run = (from?: number): void => {
   const now = place.peek()
   const isReplay = from !== undefined && view.peek().kind === "replay"
-  const program =
-    now.flags["strategy"] === undefined ? (dropped.peek() ?? { files: Saved.filesOf(editor.text()) }) : undefined
+  const program = now.flags["strategy"] === undefined ? (dropped.peek() ?? Saved.programOf(editor.text())) : undefined
   stop()
   last = { scenario: Saved.scenarioOf(now), program }
   tested = editor.text()
+  testedAt = now
   batch(() => {
+    failedTest.value = undefined
     progress.value = notStarted
     view.value = isReplay ? view.peek() : { kind: "idle" }
   })
@@ -202,9 +239,15 @@ export const run = (from?: number): void => {
   reveal(".watch")
 }
 
+/** Ends all work on the run on the stage, except for official tests that can earn a pass. */
 export const stop = (): void => {
   runner.stop()
   background.stop()
+  const left = candidate.peek()
+  candidate.value = undefined
+  if (left?.isFromLink) {
+    Passes.dismiss(left)
+  }
   progress.value = undefined
   search.value = undefined
   watched.value = undefined
@@ -215,32 +258,40 @@ export const stop = (): void => {
 const shrink = (): void => {
   watched.value = "searching"
   background.run({ ...last!, search: "smallest" }, (answer) => {
-    if (answer.kind === "watched" || answer.kind === "failed") {
+    if (answer.kind !== "progress") {
       watched.value = answer.kind === "watched" ? answer.run : undefined
     }
   })
 }
 
-/** Repeats the official test until it fails, and takes the pass back if it does. */
-const confirm = (id: string): void => {
-  search.value = { kind: "passed", tests: 0, isOver: false }
-  background.run({ ...last!, search: "failure" }, (answer) =>
-    batch(() => {
-      if (answer.kind === "passed") {
-        search.value = answer
-      } else if (answer.kind === "judged" || answer.kind === "failed") {
-        Saved.setPassed(id, false)
-        receive(answer)
-      }
-    })
-  )
+/** Shows the official test that a program has failed. */
+const showFailure = ({ candidate: failed, ending, scenario }: Passes.Trial): void => {
+  stop()
+  Passes.dismiss(failed)
+  last = { scenario: scenario ?? Saved.scenarioOf(place.peek()), program: failed.program }
+  tested = failed.code ?? editor.text()
+  failedTest.value = last.scenario
+  receive(ending!)
+}
+
+/** Goes back to the challenge of a program that has failed an official test after the visitor moved on. */
+export const returnTo = (failed: Passes.Trial): void => {
+  const { draft, id, program } = failed.candidate
+  history.pushState(undefined, "", Saved.toHash({ id, flags: {}, draft }))
+  batch(() => {
+    enter()
+    testedAt = place.peek()
+    dropped.value = program.wasm && { name: program.name!, wasm: program.wasm }
+    showFailure(failed)
+  })
+  reveal(".watch")
 }
 
 /** Searches for the moment at which the last test went wrong. */
 export const pinpoint = (): void => {
   search.value = { kind: "moment", isOver: false }
   background.run({ ...last!, search: "moment" }, (answer) => {
-    if (answer.kind === "moment" || answer.kind === "failed") {
+    if (answer.kind !== "progress") {
       search.value = answer.kind === "moment" ? answer : { kind: "moment", isOver: true }
       watched.value = (answer.kind === "moment" && answer.run?.data.strip && answer.run) || watched.peek()
     }
@@ -248,49 +299,73 @@ export const pinpoint = (): void => {
 }
 
 /** Goes to the scenario of a run that the command line has stored. */
-export const openStored = (results: string): void => runner.run({ stored: results }, (answer) => receive(answer))
+export const openStored = (results: string): void =>
+  read({ stored: results }, "This file cannot be opened.", (scenario) => (location.hash = toLink(scenario)))
+
+/** Runs the test of a form's arguments, which may belong to another challenge. */
+export const submit = (words: ReadonlyArray<string>): void =>
+  read({ words }, cannotRun, (scenario) => {
+    // A link's program and a draft belong to their challenge.
+    const now = place.peek()
+    const next = { ...(scenario.challenge === now.id && now), ...Saved.placeOf(scenario) }
+    history.pushState(undefined, "", Saved.toHash(next))
+    enter()
+    run()
+  })
+
+const cannotRun = "This test cannot run."
+
+/** Lets the worker read a scenario, and shows its refusal under `headline`. */
+const read = (request: Request, headline: string, onRead: (scenario: Scenario) => void): void => {
+  stop()
+  runner.run(request, (answer) => {
+    if (answer.kind === "opened") {
+      onRead(answer.scenario)
+    } else if ("problem" in answer) {
+      view.value = { kind: "refused", headline, text: answer.problem }
+      reveal(".watch")
+    }
+  })
+}
 
 /** Handles an answer of the worker. Without `from`, a run is not replayed. */
 const receive = (answer: Answer, from?: number): void => {
-  const { flags, id } = place.peek()
-  const isScript = flags["strategy"] === undefined && dropped.peek() === undefined
+  const code = testedCode()
   progress.value = answer.kind === "progress" ? answer.progress : answer.kind === "judging" ? answer.kind : undefined
-  if (answer.kind === "opened") {
-    location.hash = toLink(answer.scenario)
-  } else if (answer.kind === "judged") {
+  if (answer.kind === "judged") {
     const { run } = answer
-    last = { ...last!, scenario: run.scenario }
-    if ("shrink" in flags && !("shrink" in run.scenario.flags)) {
+    const { program } = last!
+    last = { program, scenario: run.scenario }
+    if ("shrink" in place.peek().flags && !("shrink" in run.scenario.flags)) {
       place.value = placeOf(run)
       history.replaceState(undefined, "", Saved.toHash(place.peek()))
     }
     view.value = from === undefined ? { kind: "judged", run } : { kind: "replay", run, from }
-    if (run.conclusion.isValid && isOfficial()) {
-      Saved.setPassed(id, true, isScript ? tested : undefined)
-      if (last?.program !== undefined) {
-        confirm(id)
-      }
+    if (run.conclusion.isValid && isOfficial() && program !== undefined) {
+      const { draft, id } = testedAt
+      candidate.value = Passes.submit({ id, draft, program, code, isFromLink: isFromLink() })
     } else if (!run.conclusion.isValid) {
-      editor.mark(isScript ? errorOf(run, tested) : undefined)
+      mark(code === undefined ? undefined : errorOf(run))
       void (Finding.first(run.data.summary) && shrink())
     }
   } else if (answer.kind === "failed") {
-    const { log, node, problem } = answer
-    const slip = isScript ? slipIn(answer, editor.text()) : undefined
-    const mistake = slip ?? (isScript ? errorOfFailed(answer, editor.text()) : undefined)
-    editor.mark(mistake)
-    const said =
-      slip?.message ??
-      problem.replace(/^ended: /, "").replace(/, expected it to run until the test is over(?=$|\. )/, "")
-    const places = [node && `on ${node}`, mistake?.line && `${node ? "" : "in "}line ${mistake.line}`]
-    const where = places.filter(Boolean).join(", ")
-    view.value = {
-      kind: "failed",
-      text: where === "" ? said : `${where[0]!.toUpperCase()}${where.slice(1)}: ${said}`,
-      log
-    }
+    const { mistake, text } = whyStopped(answer, code)
+    mark(mistake)
+    view.value = { kind: "failed", text, log: answer.log }
+  } else if (answer.kind === "refused") {
+    view.value = { kind: "refused", headline: cannotRun, text: answer.problem }
   }
 }
+
+/** Marks a line of the tested program, unless the editor has another text by now. */
+const mark = (mistake: Mistake | undefined): void => editor.mark(editor.text() === tested ? mistake : undefined)
+
+// A failed official test takes the place of the short test while the stage still shows that program.
+trial.subscribe((now) => {
+  if (now !== undefined && Passes.hasFailed(now)) {
+    showFailure(now)
+  }
+})
 
 /** The address of a run that was derived from the current test. */
 const placeOf = ({ scenario }: Judged): Saved.Place => {
@@ -305,6 +380,7 @@ export const adopt = (run: Judged): void => {
   last = { ...last!, scenario: run.scenario }
   batch(() => {
     search.value = undefined
+    failedTest.value = undefined
     place.value = placeOf(run)
     view.value = { kind: "judged", run }
   })
@@ -330,8 +406,8 @@ export const replay = (run: Judged, from: number): void => {
 export const reveal = (selector: string): void =>
   document.querySelector(selector)!.scrollIntoView({ behavior: isCalm ? "auto" : "smooth" })
 
-/** Handles a new address, from a link or from Back. */
-const arrive = (isAsked = false): void => {
+/** Shows the place of the address, with an empty stage. Returns whether the editor keeps its program. */
+const enter = (): boolean => {
   const before = place.peek()
   const next = Saved.readPlace()
   const isSame = next.id === before.id && next.draft === before.draft && next.code === before.code
@@ -339,6 +415,8 @@ const arrive = (isAsked = false): void => {
   batch(() => {
     place.value = next
     view.value = { kind: "idle" }
+    failedTest.value = undefined
+    dropped.value = isSame ? dropped.peek() : undefined
   })
   if (!isSame) {
     void showProgram()
@@ -347,18 +425,15 @@ const arrive = (isAsked = false): void => {
       part.scrollTop = 0
     }
   }
+  return isSame
+}
+
+// The address changes by a link or by Back.
+addEventListener("hashchange", () => {
+  const isSame = enter()
+  const { code, flags } = place.peek()
   // A program that came with a link runs only when the visitor says so.
-  if (isAsked || next.flags["strategy"] !== undefined || (isSame && next.code === undefined)) {
+  if (flags["strategy"] !== undefined || (isSame && code === undefined)) {
     run()
   }
-}
-
-addEventListener("hashchange", () => arrive())
-
-/** Runs a scenario, which may belong to another challenge. */
-export const open = (scenario: Scenario): void => {
-  const now = place.peek()
-  const draft = scenario.challenge === now.id ? now.draft : undefined
-  history.pushState(undefined, "", Saved.toHash({ ...now, ...Saved.placeOf(scenario), draft }))
-  arrive(true)
-}
+})

@@ -13,14 +13,15 @@ import * as Player from "../../views/Player.tsx"
 import { Timetable } from "../../views/Timetable.tsx"
 import type { Mark } from "../../data/Strip.ts"
 import { StepsView } from "../../views/StepsView.tsx"
-import { adviceOn } from "./advice.ts"
+import { adviceOn, errorOf } from "./advice.ts"
 import type { Judged } from "./Answer.ts"
 import * as Playback from "./Playback.ts"
 import { Finish } from "./Finish.tsx"
 import { Log, Searched } from "./Searched.tsx"
 import * as Session from "./Session.ts"
 import * as Saved from "./Saved.ts"
-import { ids, tasks } from "./tasks.ts"
+import { ids, ownLimitOf, tasks } from "./tasks.ts"
+import { OwnTrial } from "./Trials.tsx"
 
 export const Stage = () => {
   const now = Session.view.value
@@ -33,13 +34,17 @@ export const Stage = () => {
   }
   const ending = Session.ending.value
   // The result that came with a link needs no run, so even an old browser shows it.
-  if (neededBrowsers !== undefined && (now.kind === "failed" || ending === undefined)) {
+  if (neededBrowsers !== undefined && (now.kind !== "idle" || ending === undefined)) {
     return <Scene headline={[{ text: "This browser is too old.", isBad: true }]} reason={<p>{neededBrowsers}</p>} />
+  }
+  if (now.kind === "refused") {
+    return <Scene headline={[{ text: now.headline, isBad: true }]} reason={<p>{now.text}</p>} />
   }
   if (now.kind === "failed") {
     return (
       <Scene headline={[{ text: "Your program stopped.", isBad: true }]} reason={<Reason text={now.text} />}>
         <div>
+          <OwnTrial />
           <Log lines={now.log} />
         </div>
         <Help />
@@ -258,12 +263,26 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
   const problem = Finding.first(data.summary)
   const isSettled = problem !== undefined && watched !== "searching"
   const next = ids[ids.indexOf(id) + 1]
-  const question = useMemo(() => {
-    const code = Session.dropped.value === undefined ? Session.editor.text() : undefined
-    return isValid || !isTask ? undefined : adviceOn(id, told, code)
-  }, [data])
-  const isPassed = isValid && isTask && Session.isOfficial()
-  const pending = Session.search.value?.isOver === false ? " More tests are running, and may still find a mistake." : ""
+  const { error, question } = useMemo(() => {
+    const code = Session.testedCode()
+    // An exception comes before its effects. The smallest run may do without the exception of the whole run.
+    const throwing = isValid || code === undefined ? undefined : [told, run].find(errorOf)
+    return throwing === undefined
+      ? { question: isValid || !isTask || Session.isWay.value ? undefined : adviceOn(id, told, code) }
+      : { error: adviceOn(id, throwing, code) }
+  }, [data, Session.isWay.value])
+  const isPassed = isValid && isTask && Session.isOfficial() && !Session.isFromLink()
+  const trial = Session.trial.value
+  const pending =
+    trial === undefined
+      ? ""
+      : trial.candidate.isFromLink
+        ? " This program came with a link, so it earns no pass."
+        : trial.ending === undefined
+          ? " The pass counts once the official tests have ended, even if you go on."
+          : ""
+  const ownLimit = isTask && problem === undefined ? ownLimitOf(id) : undefined
+  const lead = ownLimit === undefined ? conclusion.lead : `${conclusion.lead} ${ownLimit}`
   const healed = flags["interventions"]?.includes("cut")
     ? " Every cut heals when the clients stop, so the nodes can catch up before any final read."
     : ""
@@ -281,14 +300,15 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
       moment={moment}
       reason={
         isValid ? (
-          <Reason text={`${conclusion.lead}${healed}${official(run)}${pending}`} question={invitation} />
+          <Reason text={`${lead}${healed}${official(run)}${pending}`} question={invitation} />
         ) : (
-          <Reason text={conclusion.lead} question={Session.isWay.value ? undefined : question} />
+          <Reason error={error} text={lead} question={question} />
         )
       }
       strip={isSettled && data.strip ? <StepsView strip={data.strip} onMarks={annotate} /> : undefined}
     >
       <div>
+        <OwnTrial />
         {isTask && <Searched run={run} />}
         {isSettled && "operations" in flags && (
           <p class="quiet" role="status">
@@ -303,7 +323,7 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
           )}
           <button onClick={() => Session.replay(run, 0)}>The whole run</button>
           <button onClick={() => openReport(data)}>Its report</button>
-          {isTask && isSettled && Session.search.value?.kind !== "moment" && (
+          {isTask && isSettled && Session.search.value === undefined && (
             <button onClick={Session.pinpoint}>When did it go wrong?</button>
           )}
         </p>
@@ -334,8 +354,19 @@ const openReport = (data: PageData): void => {
 
 const hintsOf = (): ReadonlyArray<string> => (Session.isWay.value ? [] : (tasks[Session.place.value.id]?.hints ?? []))
 
-const Reason = ({ question, text }: { readonly text: string; readonly question?: string | undefined }) => (
+interface ReasonProps {
+  readonly error?: string | undefined
+  readonly text: string
+  readonly question?: string | undefined
+}
+
+const Reason = ({ error, question, text }: ReasonProps) => (
   <>
+    {error !== undefined && (
+      <p>
+        <b class="question">{error}</b>
+      </p>
+    )}
     <p>
       {text} {question !== undefined && <b class="question">{question}</b>}
     </p>

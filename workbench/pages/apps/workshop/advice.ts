@@ -2,7 +2,6 @@
  * Advice for the author of a program that failed: a frequent mistake of beginners in terms of JavaScript, or else a
  * question. The workbench's own messages are for authors in any language.
  */
-import { javascriptLanguage } from "@codemirror/lang-javascript"
 import { Predicate } from "effect"
 import { decode } from "../../../data/Bodies.ts"
 import type { Evidence } from "../../../explain/Evidence.ts"
@@ -10,68 +9,75 @@ import * as Finding from "../../../checkers/findings/Finding.ts"
 import { bodyLength } from "../../data/PageData.ts"
 import type { Failed, Judged } from "./Answer.ts"
 import { isHarmlessIn, withoutCaughtCalls } from "./callErrors.ts"
-import { errorsIn } from "./errorsIn.ts"
+import { errorsIn, lineIn } from "./errorsIn.ts"
+import { syntaxErrorIn } from "./syntaxErrorIn.ts"
 import { tasks } from "./tasks.ts"
 
 export interface Mistake {
   readonly message: string
-  readonly line?: number
+  readonly line?: number | undefined
 }
 
-/** Explains why a program was stopped. */
-export const slipIn = (
-  { exchange, line, problem }: Pick<Failed, "exchange" | "line" | "problem">,
-  code: string
-): Mistake | undefined => {
-  if (line !== undefined) {
-    return slipInLine(line, code)
+/** Explains why a program was stopped, and names the mistake if it has one. `code` is undefined for WebAssembly. */
+export const whyStopped = (
+  failed: Omit<Failed, "kind">,
+  code: string | undefined
+): { readonly text: string; readonly mistake?: Mistake } => {
+  const syntaxError = code === undefined ? undefined : syntaxErrorIn(code)
+  if (syntaxError !== undefined) {
+    return { text: inWords(syntaxError), mistake: syntaxError }
   }
-  if (exchange !== undefined) {
-    return slipInSetup(exchange, code)
+  const { at, exchange, line, node } = failed
+  // A node that ends with a value that is no `Error` logs that value, but its problem has only “[object Object]”.
+  const last = errorsIn(failed.log.join("\n")).at(-1) ?? ""
+  const problem =
+    failed.problem.startsWith("ended: ") && last.startsWith("Thrown: ") ? mistakeIn(last).message : failed.problem
+  const said = problem.replace(/^ended: /, "").replace(/, expected it to run until the test is over(?=$|\. )/, "")
+  if (code === undefined) {
+    return { text: inWords({ message: said }, node) }
   }
-  // The problem quotes the error of the JavaScript engine.
-  return problem.includes(SyntaxError.name) ? slipInSyntax(code) : undefined
+  const slip = line === undefined ? exchange && slipInSetup(exchange, code) : slipInLine(line, at)
+  const error = slip === undefined && at === undefined ? errorOfFailed({ ...failed, problem }) : undefined
+  const mistake = { message: slip ?? withError(said, error), line: at ?? error?.line }
+  return { text: inWords(mistake, node), mistake }
 }
 
-/** Explains a line on stdout that is not a message. */
-const slipInLine = (line: string, code: string): Mistake | undefined => {
+/** An error that is not the problem itself comes before that problem, since it is the likely cause. */
+const withError = (problem: string, error: Mistake | undefined): string =>
+  error === undefined || problem.includes(error.message) ? problem : `${error.message}. After that: ${problem}`
+
+/** A mistake with its node and its line, as far as they are known. */
+const inWords = ({ line, message }: Mistake, node?: string): string => {
+  const where = [node && `On ${node}`, line && `${node ? "" : "In "}line ${line}`].filter(Boolean).join(", ")
+  return where === "" ? message : `${where}: ${message}`
+}
+
+/** Explains a line on stdout that is not a message, and that the program printed in its line `at`. */
+const slipInLine = (line: string, at: number | undefined): string | undefined => {
   const { body, dest, src } = fieldsIn(line)
   if (src === undefined) {
-    const printing = lineOf(code, /console\.log\(/)
-    const message = "console.log prints among the messages of the node. Use console.error, which writes to the log."
-    return printing === undefined ? undefined : { message, line: printing }
+    return at === undefined
+      ? undefined
+      : "console.log prints among the messages of the node, as do console.info and console.debug. Use console.error, which writes to the log."
   }
   return typeof dest === "string" && body instanceof Object && !Array.isArray(body)
     ? undefined
-    : { message: 'node.send takes the name of a node and an object with a type: node.send("n1", { type: "news", … })' }
+    : 'node.send takes the name of a node and an object with a type: node.send("n1", { type: "news", … })'
 }
 
-const slipInSetup = ([request, reply]: NonNullable<Failed["exchange"]>, code: string): Mistake | undefined => {
+const slipInSetup = ([request, reply]: NonNullable<Failed["exchange"]>, code: string): string | undefined => {
   const type = String(request?.["type"])
   if (reply === undefined) {
     return type === "init" && !code.includes(".run()")
-      ? { message: "node.run() is missing at the end, so no message arrives." }
+      ? "node.run() is missing at the end, so no message arrives."
       : undefined
   }
   if (reply["code"] === notSupported && handlerOf(code, type) === "") {
-    return { message: noHandler(type) }
+    return noHandler(type)
   }
   return "0" in reply
-    ? {
-        message: `The function for “${type}” returns a text or a list. With braces after =>, it returns nothing: { … }`
-      }
+    ? `The function for “${type}” returns a text or a list. With braces after =>, it returns nothing: { … }`
     : undefined
-}
-
-const slipInSyntax = (code: string): Mistake | undefined => {
-  const waiting = lineWith(code, isForbiddenAwait)
-  if (waiting !== undefined) {
-    return { message: "await needs an async function, such as async (src, body) => { … }", line: waiting }
-  }
-  const typed = lineWith(code, ({ name }) => name === "TypeAnnotation")
-  return typed === undefined
-    ? undefined
-    : { message: "Types such as “: string” belong to TypeScript. The workshop runs JavaScript.", line: typed }
 }
 
 /** The protocol's codes of errors. */
@@ -88,48 +94,23 @@ const fieldsIn = (text: string): Readonly<Record<string, unknown>> => {
   }
 }
 
-type Node = ReturnType<typeof javascriptLanguage.parser.parse>["topNode"]
-
-/** The line of the first syntax node that is wrong. */
-const lineWith = (code: string, isWrong: (node: Node) => boolean): number | undefined => {
-  let found: number | undefined
-  javascriptLanguage.parser.parse(code).iterate({
-    enter: ({ from, node }) => {
-      found ??= isWrong(node) ? code.slice(0, from).split("\n").length : undefined
-    }
-  })
-  return found
+/** The error that stopped a program, or else the first error in its log. */
+const errorOfFailed = (failed: Pick<Failed, "log" | "problem">): Mistake | undefined => {
+  const mistakes = errorsIn(withoutCaughtCalls(failed)).map(mistakeIn)
+  return mistakes.findLast(({ message }) => failed.problem.includes(message)) ?? mistakes[0]
 }
 
-/** Whether this is an `await` in a function that is not async. Browsers call it an unexpected identifier. */
-const isForbiddenAwait = ({ name, parent }: Node): boolean => {
-  let around = name === "AwaitExpression" ? parent : null
-  while (around !== null && !/Function|Method/.test(around.name)) {
-    around = around.parent
-  }
-  return around !== null && around.getChild("async") === null
-}
-
-/** The error that stopped a program. */
-export const errorOfFailed = (failed: Pick<Failed, "log" | "problem">, code: string): Mistake | undefined =>
-  mistakeIn(`${failed.problem}\n${withoutCaughtCalls(failed)}`, code)
-
-/** An error of the program in a text, with its line. Browsers do not report the line of a syntax error. */
-const mistakeIn = (text: string, code: string): Mistake | undefined => {
-  const message = errorsIn(text)[0]?.split("\n")[0]
-  const [, at] = /node\.mjs:(\d+):\d+/.exec(text) ?? []
-  const line = at === undefined ? lineWith(code, ({ type }) => type.isError) : Number(at)
-  return message === undefined ? undefined : { message, ...(line !== undefined && { line }) }
-}
+const mistakeIn = (error: string): Mistake => ({ message: error.split("\n")[0]!, line: lineIn(error) })
 
 /** The error that made a run fail. If several handlers throw, it is the error that the proof's client received. */
-export const errorOf = ({ data, errors }: Judged, code: string): Mistake | undefined => {
+export const errorOf = ({ data, errors }: Judged): Mistake | undefined => {
   const { operations = [] } = Finding.first(data.summary) ?? {}
   const received = new Set(operations.flatMap(({ error }) => error))
   const own = errors.filter(Predicate.not(isHarmlessIn(data)))
   // A stack or a program's own kind of error may only have been logged, so it counts only if a client received it.
-  const error = own.find((text) => received.has(text.split("\n")[0])) ?? own.find((text) => /^\w*Error: /.test(text))
-  return error === undefined ? undefined : mistakeIn(error, code)
+  const error =
+    own.find((text) => received.has(text.split("\n")[0])) ?? own.find((text) => /^(\w*Error|Thrown): /.test(text))
+  return error === undefined ? undefined : mistakeIn(error)
 }
 
 /** The first thing that the author of a failed program should check. `code` is undefined for WebAssembly. */
@@ -145,9 +126,9 @@ export const adviceOn = (id: string, run: Judged, code: string | undefined): str
     return question
   }
   // A program that throws is wrong for that reason, whatever the checker finds.
-  const mistake = errorOf(run, code)
+  const mistake = errorOf(run)
   if (mistake !== undefined) {
-    return `${mistake.line === undefined ? "" : `In line ${mistake.line}: `}${mistake.message}`
+    return inWords(mistake)
   }
   const early = lineOf(code, readsNamesEarly)
   if (early !== undefined) {

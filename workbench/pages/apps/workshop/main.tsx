@@ -1,18 +1,34 @@
 /** The entry of the workshop: the task and the editor on the left, and the stage with the result on the right. */
-import { effect, useSignal } from "@preact/signals"
+import { computed, effect, useSignal } from "@preact/signals"
 import { render } from "preact"
 import { useEffect, useRef } from "preact/hooks"
+import { fromArguments, toArguments, toLink } from "../../../plan/Scenario.ts"
+import { CommandLine, Copy, copyText } from "../../views/Copy.tsx"
 import { ScenarioForm } from "../../views/ScenarioForm.tsx"
 import { inWords } from "../../data/Numbers.ts"
+import { commandOf, fileOf } from "./commandOf.ts"
+import * as Passes from "./Passes.ts"
+import { nameOfFile } from "./savedFile.ts"
 import * as Session from "./Session.ts"
 import { nodesOf, Stage } from "./Stage.tsx"
 import * as Saved from "./Saved.ts"
-import { tasks } from "./tasks.ts"
+import { ownLimitOf, tasks } from "./tasks.ts"
+import { OtherTrials } from "./Trials.tsx"
 
 const { dropped, editor, place } = Session
 
 /** The lesson and the reference of each challenge, as HTML. */
 const reference = Saved.read("reference") as { readonly [challenge: string]: string }
+
+const savedName = computed(() => nameOfFile(Session.text.value))
+
+/** The command for the arguments of a test, with the visitor's program unless our own nodes run. */
+const commandFor = (words: ReadonlyArray<string>): string => {
+  const { challenge, flags } = fromArguments(words)
+  const isOurs = "strategy" in flags || !Object.hasOwn(tasks, challenge)
+  const file = challenge === place.value.id ? (dropped.value ?? { name: savedName.value }) : {}
+  return commandOf(words, isOurs ? undefined : fileOf(file))
+}
 
 const App = () => {
   const { flags, id } = place.value
@@ -34,12 +50,14 @@ const App = () => {
               How it is tested<span>, and what runs: {strategy?.name ?? "your program"}</span>
             </summary>
             <ScenarioForm
-              key={Saved.toHash(place.value)}
+              key={toLink(Session.scenario.value)}
               choices={Saved.choices}
-              scenario={Saved.scenarioOf(place.value)}
+              scenario={Session.scenario.value}
               program={task && "your program"}
               usualSeed="0"
-              onSubmit={Session.open}
+              flagsOf={(challenge) => (Object.hasOwn(tasks, challenge) ? Saved.usualFlags(challenge) : {})}
+              commandOf={commandFor}
+              onSubmit={Session.submit}
             />
           </details>
         </div>
@@ -49,6 +67,7 @@ const App = () => {
             {task !== undefined && <a href={`#${id}`}>Back to your program</a>}
           </p>
         )}
+        <OtherTrials />
         <Program isHidden={strategy !== undefined} />
         <div class="acts">
           <button class="main" id="run" onClick={Session.runProgram}>
@@ -79,6 +98,12 @@ const Program = ({ isHidden }: { readonly isHidden: boolean }) => {
       {Session.isDamaged.value && (
         <p class="note" role="alert">
           <b>This link is damaged</b>, perhaps cut short. Ask for it again. Your own program is unchanged.
+        </p>
+      )}
+      {Saved.hasUnsaved.value && (
+        <p class="note" role="alert">
+          <b>This browser cannot save your work</b>: its storage is full or turned off. Save your program as a file
+          before you close this page.
         </p>
       )}
       {code !== undefined && <p class="note">This program came with the link. It runs only when you say so.</p>}
@@ -141,32 +166,53 @@ const onChosen = ({ currentTarget: input }: { readonly currentTarget: HTMLInputE
 
 const download = (): void => {
   const href = URL.createObjectURL(new Blob([Saved.wholeOf(editor.text())], { type: "text/javascript" }))
-  Object.assign(document.createElement("a"), { href, download: "node.mjs" }).click()
+  Object.assign(document.createElement("a"), { href, download: savedName.peek() }).click()
 }
 
 /** Saves, shares, resets or replaces the program. */
 const More = () => {
-  const copied = useSignal("")
+  const copied = useSignal(false)
   const makeLink = async () => {
     await Session.share()
-    copied.value = "The address of this page has your program until your next edit."
-    await navigator.clipboard?.writeText(location.href)
+    const link = Session.link.peek()
+    copied.value =
+      link !== undefined &&
+      (await copyText(link).then(
+        () => true,
+        () => false
+      ))
   }
+  const { flags, id } = place.value
+  const command = commandFor(toArguments(Session.scenario.value))
+  const isOurs = flags["strategy"] !== undefined
   return (
     <details class="more">
       <summary>Save, share, begin again</summary>
       <div>
         <p>
-          <button class="small" onClick={download}>
-            Save as node.mjs
-          </button>{" "}
-          and test it in a terminal
+          {isOurs || dropped.value !== undefined ? (
+            "Repeat this test in a terminal:"
+          ) : (
+            <>
+              <button class="small" onClick={download}>
+                Save as {savedName.value}
+              </button>{" "}
+              and repeat this test in a terminal, in the folder of that file:
+            </>
+          )}
         </p>
+        <p class="terminal">
+          <CommandLine text={command} /> <Copy key={command} name="Copy" text={() => command} />
+        </p>
+        {!isOurs && ownLimitOf(id) !== undefined && <p>{ownLimitOf(id)}</p>}
         <p>
           <button class="small" onClick={() => void makeLink()}>
             Make a link
           </button>{" "}
-          <span role="status">{copied}</span>
+          <span role="status">
+            {Session.link.value !== undefined &&
+              `${copied.value ? "The link is copied. " : ""}The address of this page has your program until your next edit.`}
+          </span>
         </p>
         <p>
           <button class="small" onClick={() => Session.replaceProgram(Saved.startOf(place.value.id))}>
@@ -227,4 +273,4 @@ if (place.value.flags["strategy"] !== undefined) {
   Session.run()
 }
 // The worker is most of the page's code, so it is loaded once the page can be used.
-setTimeout(() => void Session.runner.prepare(), 200)
+setTimeout(() => void Session.runner.prepare().then(Passes.resume), 200)

@@ -134,7 +134,7 @@ export const tasks: { readonly [challenge: string]: Task } = {
   },
   "5c": {
     title: "The same log, fewer messages",
-    text: "The same two nodes, with fewer than two messages between them for every five requests.",
+    text: "The same two nodes, with fewer than two messages between them for every five requests. That limit is the workshop’s own.",
     question:
       "A message between the nodes can carry many requests. How long could one wait for others, and which could a node answer by itself?",
     hints: [
@@ -179,6 +179,12 @@ export const tasks: { readonly [challenge: string]: Task } = {
     timeLimit: 1
   }
 }
+
+/** Says that a challenge has a limit which only the workshop checks; undefined if it has none. */
+export const ownLimitOf = (id: string): string | undefined =>
+  tasks[id]?.mostMessages === undefined
+    ? undefined
+    : `The limit of ${tasks[id].mostMessages} messages for each request is the workshop’s own. The official test of ${id} has none, so a terminal does not check it.`
 
 /** Sorted, because an object lists its integer keys first. */
 export const ids: ReadonlyArray<string> = Object.keys(tasks).toSorted()

@@ -1,9 +1,12 @@
 /** The worker of the workshop: it tests one scenario for each message. `Answer` has its requests and answers. */
 import { Cause, Effect } from "effect"
-import { type Answer, type Judged, officialTests, type Request, type Test } from "./Answer.ts"
+import { type Answer, type Judged, type Request, type Test } from "./Answer.ts"
 import { notStarted, type Progress } from "../../../run/TestProgram.ts"
+import { parseScenario } from "../../../plan/parseScenario.ts"
+import * as BrowserConsole from "../../../world/guests/BrowserConsole.ts"
 import * as Stacks from "../../../world/guests/Stacks.ts"
 import * as NodeRun from "./NodeRun.ts"
+import { refusedLine } from "./Stopped.ts"
 
 const send = (answer: Answer) => globalThis.postMessage(answer)
 
@@ -11,8 +14,9 @@ const send = (answer: Answer) => globalThis.postMessage(answer)
 const beat = 200
 
 const answer = (request: Request) => {
-  if ("stored" in request) {
-    return Effect.map(NodeRun.ofStored(request.stored), (scenario): Answer => ({ kind: "opened", scenario }))
+  if (!("scenario" in request)) {
+    const read = "stored" in request ? NodeRun.ofStored(request.stored) : parseScenario(request.words)
+    return Effect.map(read, (scenario): Answer => ({ kind: "opened", scenario }))
   }
   let progress: Progress = notStarted
   const sign = () => send({ kind: "progress", progress })
@@ -38,8 +42,13 @@ const judged = (run: Judged): Answer => ({ kind: "judged", run })
 
 const searches = {
   failure: ({ program, scenario }: Test) =>
-    NodeRun.confirm(scenario.challenge, program, (tests) => send({ kind: "passed", tests, isOver: false })).pipe(
-      Effect.map((run) => (run === undefined ? passed : judged(run)))
+    NodeRun.confirm(scenario.challenge, program, (passed, scenario) =>
+      send({ kind: "testing", passed, scenario })
+    ).pipe(Effect.map((run): Answer => (run === undefined ? { kind: "passed" } : judged(run)))),
+  loop: (test: Test) =>
+    NodeRun.findLoop(test, (suspect) => send({ kind: "looping", suspect })).pipe(
+      Effect.ignore,
+      Effect.as<Answer>({ kind: "passed" })
     ),
   moment: (test: Test) =>
     NodeRun.pinpoint(test, (point) => send({ kind: "moment", point, isOver: false })).pipe(
@@ -48,20 +57,16 @@ const searches = {
   smallest: (test: Test) => Effect.map(NodeRun.smallest(test), (run): Answer => ({ kind: "watched", run }))
 }
 
-const passed: Answer = { kind: "passed", tests: officialTests, isOver: true }
-
 globalThis.addEventListener("message", ({ data }: MessageEvent<Request>) => {
   const answered = answer(data).pipe(
-    Effect.catchTag("NodeFailed", ({ exchange, line, log, node, text }) =>
-      Effect.succeed({
-        ...failed(text, log),
-        node,
-        ...(exchange && { exchange }),
-        // Safari gives every error a `line` of its own, which is a number.
-        ...(typeof line === "string" && line !== "" && { line })
-      })
-    ),
-    Effect.catch(({ text }) => Effect.succeed(failed(text))),
+    Effect.catch((error) => {
+      if (error._tag === "CannotRun") {
+        return Effect.succeed<Answer>({ kind: "refused", problem: error.text })
+      }
+      const { at, exchange, log, node, text } = error
+      const facts = { at, ...(node && { node }), ...(exchange && { exchange }), ...refusedLine(error) }
+      return Effect.succeed<Answer>({ ...failed(text, log), ...facts })
+    }),
     Effect.catchCause((cause) => Effect.succeed(failed(Cause.pretty(cause).split("\n")[0]!))),
     Effect.raceFirst(rejection)
   )
@@ -77,9 +82,8 @@ const failed = (problem: string, log: ReadonlyArray<string> = []) => ({ kind: "f
 const rejection = Effect.callback<Answer>((resume, signal) => {
   const onRejection = (event: PromiseRejectionEvent) => {
     event.preventDefault()
-    const trace = Stacks.textOf(event.reason, (reason) => (reason instanceof Error ? Stacks.traceOf(reason) : ""))
-    const problem = `${Stacks.textOf(event.reason)}. Nothing catches this error. Is “await” missing?`
-    resume(Effect.succeed(failed(problem, trace === "" ? [] : trace.split("\n"))))
+    const log = Stacks.textOf(event.reason, BrowserConsole.describe).split("\n")
+    resume(Effect.succeed(failed(`${log[0]}. Nothing catches this error. Is “await” missing?`, log)))
   }
   globalThis.addEventListener("unhandledrejection", onRejection, { signal, once: true })
 })

@@ -18,7 +18,7 @@ export const nodeOf = (name: string) => source(`pages/apps/workshop/nodes/${name
 /** A program as the workshop passes it to its worker. */
 export const programOf = (code: string) => ({
   files: {
-    "node.mjs": `${code}\n//# sourceURL=node.mjs`,
+    "node.mjs": code,
     "maelstrom.mjs": source("cli/commands/init/templates/js/maelstrom.mjs")
   }
 })

@@ -228,6 +228,30 @@ describe("glomers serve", () => {
       }).pipe(Effect.scoped, Effect.provide(services))
   )
 
+  it.live.skipIf(browserPath === undefined)("takes other flags as the command line does, and drops no word", () =>
+    Effect.gen(function* () {
+      const { url } = yield* serve(yield* temporaryDirectory)
+      const { page } = yield* open(`${url}/new`, url)
+      const submit = (flags: string) =>
+        act(async () => {
+          await page.getByLabel("Other flags").fill(flags)
+          const [response] = await Promise.all([page.waitForResponse(/api\/tests/), page.getByText("Run it").click()])
+          return response.status()
+        })
+      for (const [flags, refusal] of [
+        ["-loss 0.5", "there is no flag -loss, did you mean --loss?"],
+        ["loss 0.5", "expected one challenge, got: 3b, loss, 0.5"],
+        ["--nemesis partition crash", "expected one challenge, got: 3b, crash"],
+        ["--strict yes", "expected one challenge, got: 3b, yes"]
+      ] as const) {
+        assert.strictEqual(yield* submit(flags), 400, flags)
+        yield* act(() => page.getByRole("alert").filter({ hasText: refusal }).waitFor())
+      }
+      yield* submit("-w kafka --time-limit 1 --no-shrink")
+      yield* act(() => page.waitForSelector(".live >> text=✕ invalid"))
+    }).pipe(Effect.scoped, Effect.provide(services))
+  )
+
   it.live.skipIf(browserPath === undefined)("runs tests one at a time, shows their progress, and stops them", () =>
     Effect.gen(function* () {
       const { url } = yield* serve(yield* temporaryDirectory)

@@ -1,28 +1,23 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { readFileSync } from "node:fs"
-import { join } from "node:path"
 import * as NodeRun from "../../../../pages/apps/workshop/NodeRun.ts"
-import { adviceOn, errorOf, errorOfFailed, slipIn } from "../../../../pages/apps/workshop/advice.ts"
+import { adviceOn, errorOf, whyStopped } from "../../../../pages/apps/workshop/advice.ts"
+import { handlerWith, typoWithRetries } from "../../../support/pages/apps/workshop/mistakes.ts"
+import { programOf } from "../../../support/pages/programs.ts"
 
-const library = readFileSync(
-  join(import.meta.dirname, "../../../../cli/commands/init/templates/js/maelstrom.mjs"),
-  "utf8"
-)
+/** What the page says about a run that the program has stopped. */
+const stoppedBy = (run, code) =>
+  Effect.map(Effect.flip(run), (failed) => whyStopped({ ...failed, problem: failed.text }, code))
 
 /** A short strict test of a node with these handlers. */
 const test = (challenge: string, handlers: string, faults = {}) => {
   const code = `import { Node } from "./maelstrom.mjs"\n\nconst node = new Node()\n${handlers}\nnode.run()\n`
-  const files = { "node.mjs": code, "maelstrom.mjs": library }
   const flags = { strict: "true", "time-limit": "1", ...faults }
-  return { code, run: NodeRun.run({ challenge, flags }, { files }) }
+  return { code, run: NodeRun.run({ challenge, flags }, programOf(code)) }
 }
 
-/** Like `test`, for a whole program, whose stack traces have its lines as in the page. */
-const testOf = (challenge, code) => {
-  const files = { "node.mjs": `${code}\n//# sourceURL=node.mjs`, "maelstrom.mjs": library }
-  return NodeRun.run({ challenge, flags: { "time-limit": "3" } }, { files })
-}
+/** Like `test`, for a whole program. */
+const testOf = (challenge, code) => NodeRun.run({ challenge, flags: { "time-limit": "3" } }, programOf(code))
 
 const broadcast = (send: string) => `
 const seen = []
@@ -64,19 +59,25 @@ describe("the advice after a run that failed", () => {
       challenge: "1",
       program: `class Missing extends Error { get name() { return "Missing" } }
 node.on("echo", () => { throw new Missing("no echo") })`,
-      advice: /^(In line \d+: )?Missing: no echo$/
+      advice: /^In line 5: Missing: no echo$/
     },
     {
       mistake: "an error without a message",
       challenge: "1",
       program: 'node.on("echo", () => { throw new RangeError() })',
-      advice: /^(In line \d+: )?RangeError$/
+      advice: /^In line 4: RangeError$/
     },
     {
       mistake: "a thrown text",
       challenge: "1",
       program: 'node.on("echo", () => { throw "no echo" })',
-      advice: /^Requests fail with “no echo”\.$/
+      advice: /^In line 4: Thrown: 'no echo'$/
+    },
+    {
+      mistake: "an object that a promise is rejected with",
+      challenge: "1",
+      program: 'node.on("echo", () => Promise.reject({ code: 11 }))',
+      advice: /^Requests fail with “\{ code: 11 \}”\.$/
     },
     {
       mistake: "a missing handler in a program that logs its stack",
@@ -280,11 +281,13 @@ node.on("read", () => inRead)`
     {
       mistake: "a message that is not an object",
       program: broadcast("node.send(to, message)"),
+      line: 10,
       advice: /^node\.send takes the name of a node and an object with a type/
     },
     {
       mistake: "a message in place of the name of a node",
       program: broadcast('node.send({ type: "news", message }, to)'),
+      line: 10,
       advice: /^node\.send takes the name of a node and an object with a type/
     },
     {
@@ -318,10 +321,46 @@ node.on("topology", (src, { topology }) => neighbours = topology[node.id])`,
   ])("explains why a program was stopped: $mistake", ({ advice, line, program }) =>
     Effect.gen(function* () {
       const { code, run } = test("3b", program)
-      const failed = yield* Effect.flip(run)
-      const slip = slipIn({ ...failed, problem: failed.text }, code)
-      assert.match(slip?.message ?? failed.text, advice)
-      assert.strictEqual(slip?.line, line)
+      const { mistake } = yield* stoppedBy(run, code)
+      assert.match(mistake.message, advice)
+      assert.strictEqual(mistake.line, line)
+    })
+  )
+})
+
+describe("an exception in a handler", () => {
+  it.effect.each([
+    { retries: "at once", afterFailure: "" },
+    { retries: "with a log line each", afterFailure: "console.error(error)" },
+    { retries: "twice", afterFailure: "tell(id, message)" },
+    { retries: "after a millisecond", afterFailure: "await new Promise((done) => setTimeout(done, 1))" }
+  ])("comes before the flood of calls that are repeated $retries", ({ afterFailure }) =>
+    Effect.gen(function* () {
+      const code = typoWithRetries(afterFailure)
+      const said = yield* Effect.match(NodeRun.run({ challenge: "3c", flags: { rate: "100" } }, programOf(code)), {
+        onSuccess: (run) => adviceOn("3c", run, code),
+        onFailure: (failed) => whyStopped({ ...failed, problem: failed.text }, code).text
+      })
+      assert.match(said, /^(On n\d, |In )line 12: ReferenceError: remembr is not defined/)
+    })
+  )
+
+  it.effect("is found although thousands of lines were logged after it", () =>
+    Effect.gen(function* () {
+      const noisy = 'for (let i = 0; i < 2000; i++) console.error(i)\necho = "other"'
+      const code = handlerWith(`if (!node.hasFailed) { node.hasFailed = true; typo }\n${noisy}`)
+      assert.strictEqual(
+        adviceOn("1", yield* testOf("1", code), code),
+        "In line 4: ReferenceError: typo is not defined"
+      )
+    })
+  )
+
+  it.effect("does not lend its line to a later error that ends the node", () =>
+    Effect.gen(function* () {
+      const code = handlerWith("setTimeout(() => second, 100)\nfirst")
+      const { text } = yield* stoppedBy(testOf("1", code), code)
+      assert.strictEqual(text, "On n0, line 4: ReferenceError: second is not defined")
     })
   )
 })
@@ -363,7 +402,7 @@ describe("an error of node.call that the program has caught and logged", () => {
         const run = yield* testOf("4", code)
         assert.isNotEmpty(run.errors)
         assert.strictEqual(adviceOn("4", run, code), adviceOn("4", yield* testOf("4", silent), silent))
-        assert.isUndefined(errorOf(run, code))
+        assert.isUndefined(errorOf(run))
       })
     )
   )
@@ -373,7 +412,7 @@ describe("an error of node.call that the program has caught and logged", () => {
       const code = catching(`if (node.hasAdded) nod.id; node.hasAdded = true; ${refused}`, logging)
       const run = yield* testOf("4", code)
       assert.match(adviceOn("4", run, code), /nod is not defined/)
-      assert.strictEqual(errorOf(run, code).line, /\$|\+/.test(logging) ? undefined : 5)
+      assert.strictEqual(errorOf(run).line, /\$|\+/.test(logging) ? undefined : 5)
     })
   )
 
@@ -390,7 +429,7 @@ describe("an error of node.call that the program has caught and logged", () => {
   it.effect("does not take the place of an error that the program throws with the same text", () =>
     Effect.gen(function* () {
       const code = catching(refused, "console.error(error)\nthrow new Error(error.message)").replace('"add"', '"echo"')
-      assert.strictEqual(errorOf(yield* testOf("1", code), code).line, 6)
+      assert.strictEqual(errorOf(yield* testOf("1", code)).line, 6)
     })
   )
 
@@ -415,7 +454,7 @@ describe("an error of node.call that the program has caught and logged", () => {
       const code = catching(refused, loggings[0], more)
       const { log, text } = yield* Effect.flip(testOf("4", code))
       assert.include(log.join("\n"), "node.mjs:5:")
-      assert.strictEqual(errorOfFailed({ log, problem: text }, code)?.line, line)
+      assert.strictEqual(whyStopped({ log, problem: text }, code).mistake.line, line)
     })
   )
 })

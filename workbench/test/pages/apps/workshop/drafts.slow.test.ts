@@ -162,6 +162,68 @@ describe.skipIf(browserPath === undefined)("the workshop's editor", () => {
     )
 
     it.effect(
+      "keeps the cursor and the history for undo while another tab edits above and below the cursor",
+      story(async ({ page, shown, type }, other) => {
+        await type("// One.\n// Two.\n// Three.")
+        await page.reload()
+        await page.locator(".cm-line", { hasText: "Two" }).click()
+        await page.keyboard.press("End")
+        await page.keyboard.type(" A")
+        await other.visit("3b")
+        await other.type("// Zero.\n// One.\n// Two. A\n// Three, four.")
+        await page.getByText("four").waitFor()
+        await page.keyboard.insertText("B")
+        assert.strictEqual(await shown(), "// Zero.\n// One.\n// Two. AB\n// Three, four.")
+        await page.keyboard.press("Control+z")
+        await page.keyboard.press("Control+z")
+        assert.strictEqual(await shown(), "// Zero.\n// One.\n// Two.\n// Three, four.")
+      })
+    )
+
+    it.effect(
+      "says that it cannot save while the storage is full, and saves once there is room",
+      story(async ({ page, reload, type }) => {
+        await page.evaluate(`for (let size = 2 ** 22, key = 0; size > 0; ) {
+          try { localStorage.setItem(key++, "x".repeat(size)) } catch { size >>= 1 }
+        }`)
+        await type(`// ${"More. ".repeat(9)}`)
+        assert.include(await page.innerText(".write"), "This browser cannot save your work")
+        await page.evaluate("localStorage.removeItem(0)")
+        await type("// With room.")
+        assert.notInclude(await page.innerText(".write"), "cannot save")
+        assert.strictEqual(await reload(), "// With room.")
+      })
+    )
+
+    it.effect(
+      "says that a link was copied, for as long as the address has that link",
+      story(async ({ makeLink, page, type }) => {
+        await page.context().grantPermissions(["clipboard-read", "clipboard-write"])
+        await page.bringToFront()
+        const said = () => page.locator(".more [role=status]").textContent()
+        for (const leave of [() => type("// An edit."), () => page.locator('.route [data-id="4"] a').click()]) {
+          await makeLink()
+          await page.waitForFunction("navigator.clipboard.readText().then((text) => text === location.href)")
+          await page.locator(".more", { hasText: "The link is copied." }).waitFor()
+          await leave()
+          await page.locator(".more", { hasNotText: "link is copied" }).waitFor()
+          assert.strictEqual(await said(), "")
+        }
+      })
+    )
+
+    it.effect(
+      "makes a file that replaces a link the visitor's own program, and never the link's program",
+      story(async ({ offered, page, visit }) => {
+        await visit(theirs)
+        const file = { name: "node.mjs", mimeType: "text/javascript", buffer: Buffer.from("// A file.") }
+        await page.locator("input[type=file]").setInputFiles(file)
+        await page.getByText("// A file.").waitFor()
+        assert.deepStrictEqual(await offered(), ["// A file.", "// Mine."])
+      })
+    )
+
+    it.effect(
       "says that a link is damaged, and shows the visitor's own program",
       story(async ({ makeLink, page, type, visit }) => {
         await type("// A program with enough different words to fill a link: 0123456789.")

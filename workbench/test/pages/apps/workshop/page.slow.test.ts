@@ -108,8 +108,14 @@ describe.skipIf(browserPath === undefined)("the workshop", () => {
             assert.include(said, "The checker agrees: ", id)
             assert.strictEqual(/The official test takes \d+ s/.test(said), "timeLimit" in tasks[id]!, id)
           }
-          const passed = yield* Effect.promise(() => page.locator(".route .is-done").count())
-          assert.strictEqual(passed, 14)
+          // The official tests of all challenges take many minutes, so the later ones are still running.
+          yield* goTo(page, "1")
+          yield* Effect.promise(() => page.locator('.route [data-id="1"].is-done').waitFor())
+          const all = page.evaluate<ReadonlyArray<string>>(`[
+            ...Array.from(document.querySelectorAll(".route .is-done"), ({ dataset }) => dataset.id),
+            ...document.querySelector(".trials").textContent.replace(/\\(.*\\)/, "").match(/\\d\\w?/g)
+          ]`)
+          assert.sameMembers([...(yield* Effect.promise(() => all))], Object.keys(findings))
           assert.deepStrictEqual(complaints, [])
         }).pipe(Effect.scoped),
       600_000
@@ -120,7 +126,7 @@ describe.skipIf(browserPath === undefined)("the workshop", () => {
         const { page } = yield* openWorkshop("1")
         yield* write(page, "while (true) {}")
         assert.strictEqual(yield* run(page), "Your program stopped.")
-        assert.include(yield* textOf(page, ".reason"), "Is there a loop that runs for ever?")
+        assert.include(yield* textOf(page, ".reason"), "On n0, line 1: This loop never came to an end")
         yield* write(page, "const one = 1\n\nnonsense()")
         assert.strictEqual(yield* run(page), "Your program stopped.")
         assert.match(yield* textOf(page, ".reason"), /On n0, line 3: ReferenceError: nonsense is not defined/)
@@ -175,7 +181,7 @@ async function later() {
 
         yield* write(page, programOf("echo", "(Promise.reject(Object.create(null)), { echo })", "src, { echo }"))
         assert.strictEqual(yield* run(page), "Your program stopped.")
-        assert.include(yield* textOf(page, ".reason"), "a value that cannot be converted to text")
+        assert.include(yield* textOf(page, ".reason"), "Thrown: [Object: null prototype] {}")
 
         yield* write(page, programOf("echo", '(node.call("n0", { type: "news" }), { echo })', "src, { echo }"))
         assert.strictEqual(yield* run(page), "Your program stopped.")

@@ -36,7 +36,7 @@ const click = (page: Page, name: string | RegExp) =>
 const textOf = (page: Page, selector: string) => Effect.promise(() => page.locator(selector).first().innerText())
 
 /** The command that the page shows for a terminal. */
-const commandOf = (page: Page) => Effect.promise(async () => `npx ${await page.locator(".command").textContent()}`)
+const commandOf = (page: Page) => Effect.promise(async () => (await page.locator(".command").textContent())!)
 
 const flood = "challenge=3b&strategy=flood&rate=10&time-limit=10&latency=50&seed=3"
 

@@ -1,20 +1,43 @@
-/** The workshop in the engines whose errors differ from those of Chromium. WebKitGTK stands in for Safari. */
+/** The workshop in each engine, because their errors and stack traces differ. WebKitGTK stands in for Safari. */
 import { assert, describe, layer } from "@effect/vitest"
 import { Context, Effect, Layer, Schedule } from "effect"
-import { deflateSync } from "node:zlib"
+import { linkTo } from "../../../support/pages/apps/workshop/learner.ts"
+import {
+  echo,
+  endlessLoops,
+  handlerWith,
+  nodeWith,
+  syntaxErrors,
+  thrownValues,
+  typoWithRetries
+} from "../../../support/pages/apps/workshop/mistakes.ts"
+import { inTerminal } from "../../../support/pages/apps/workshop/terminal.ts"
+import { browserPath, open as openInChromium } from "../../../support/pages/Browser.ts"
 import { firefox, webKit } from "../../../support/pages/OtherBrowsers.ts"
 import { nodeOf } from "../../../support/pages/programs.ts"
 import { builtSite, Site } from "../../../support/pages/Site.ts"
 
 class Tab extends Context.Service<Tab, Effect.Success<typeof webKit.open>>()("workbench/test/pages/Tab") {}
 
+const chromium = {
+  name: "Chromium",
+  isMissing: browserPath === undefined,
+  open: Effect.map(openInChromium("about:blank"), ({ page }) => ({
+    goTo: (url: string) => Effect.promise(() => page.goto(url)),
+    evaluate: (expression: string) => Effect.promise(() => page.evaluate(expression))
+  }))
+}
+
 /** Waits for an element whose text matches `pattern`, and returns that text. */
 const textOf = Effect.fnUntraced(function* (selector: string, pattern = /\S/) {
   const { evaluate } = yield* Tab
-  const text: string = yield* Effect.repeat(evaluate(`document.querySelector("${selector}")?.innerText ?? ""`), {
-    until: (text) => pattern.test(text),
-    schedule: Schedule.spaced("200 millis")
-  }).pipe(Effect.timeout("2 minutes"))
+  const text: string = yield* Effect.repeat(
+    evaluate(`document.querySelector("${selector}")?.textContent.trim() ?? ""`),
+    {
+      until: (text) => pattern.test(text),
+      schedule: Schedule.spaced("200 millis")
+    }
+  ).pipe(Effect.timeout("2 minutes"))
   return text
 })
 
@@ -22,18 +45,21 @@ const textOf = Effect.fnUntraced(function* (selector: string, pattern = /\S/) {
 const run = Effect.fnUntraced(function* (challenge: string, program: string) {
   const { evaluate, goTo } = yield* Tab
   yield* goTo("about:blank")
-  yield* goTo(`file://${yield* Site}/workshop.html#${challenge}&code=${deflateSync(program).toString("base64url")}`)
+  yield* goTo(`file://${yield* Site}/workshop.html#${linkTo(challenge, program)}`)
   yield* textOf(".cm-content")
   yield* evaluate('document.querySelector("#run").click()')
   yield* textOf("h2", /^(?!.*(Running|yet))/)
   return yield* textOf(".reason")
 })
 
-/** A program whose own lines begin with line 3. */
-const nodeWith = (lines: string) =>
-  `import { Node } from "./maelstrom.mjs"\nconst node = new Node()\n${lines}\nnode.run()`
-
-const echo = 'node.on("echo", (src, body) => ({ echo: body.echo }))'
+/** The name and the text of the file that the page saves. These drivers cannot read a download from the disk. */
+const saved = Effect.gen(function* () {
+  yield* (yield* Tab).evaluate(`void (HTMLAnchorElement.prototype.click = async function () {
+    const text = await (await fetch(this.href)).text()
+    document.body.append(Object.assign(document.createElement("samp"), { textContent: JSON.stringify([this.download, text]) }))
+  }, document.querySelector(".more button").click())`)
+  return JSON.parse(yield* textOf("samp")) as [string, string]
+})
 
 const typo = /line 4: ReferenceError: .*bdy/
 
@@ -64,10 +90,24 @@ const mistakes = [
     /line 4: Missing: no echo/
   ],
   ["a syntax error", nodeWith(`// console.log("hello")\nconst = 1\n${echo}`), /line 4: SyntaxError/],
-  ["a missing node.run()", nodeWith(echo).replace("node.run()", ""), /node\.run\(\) is missing/]
+  ["a missing node.run()", nodeWith(echo).replace("node.run()", ""), /node\.run\(\) is missing/],
+  [
+    "the second of two prints, which is the one that runs",
+    handlerWith('if (echo === 1) console.log("one")\nconsole.debug("two")\necho += ""'),
+    /^On n0, line 5: console\.log .*console\.debug/
+  ],
+  ["a message without a body", handlerWith('echo += ""\nnode.send("n0", 5)'), /^On n0, line 5: node\.send takes/],
+  [
+    "an import of a module that browsers lack",
+    nodeWith(`${echo}\nimport fs from "node:fs"`),
+    /^On n0, line 4: .*node:fs/
+  ],
+  ...syntaxErrors,
+  ...endlessLoops,
+  ...thrownValues
 ] as const
 
-for (const { isMissing, name, open } of [firefox, webKit]) {
+for (const { isMissing, name, open } of [chromium, firefox, webKit]) {
   describe.skipIf(isMissing)(`the workshop in ${name}`, () => {
     const services = Layer.provideMerge(Layer.effect(Tab, open), builtSite)
     layer(services, { excludeTestServices: true, timeout: "5 minutes" })((it) => {
@@ -77,6 +117,37 @@ for (const { isMissing, name, open } of [firefox, webKit]) {
 
       it.effect.each(mistakes)("explains %s", ([, program, advice]) =>
         Effect.map(run("1", program), (reason) => assert.match(reason, advice))
+      )
+
+      it.effect("shows an exception before the flood of retries that it causes", () =>
+        Effect.gen(function* () {
+          assert.match(yield* run("3c", typoWithRetries()), /^(On n\d, |In )line 12: ReferenceError: .*remembr/)
+          assert.include(yield* textOf(".log pre"), "remembr")
+        })
+      )
+
+      it.effect("logs values as Node prints them", () =>
+        Effect.gen(function* () {
+          const values = 'new Set([1, 2]), new Map([["a", { b: [1n] }]]), undefined, NaN, -0'
+          yield* run("1", nodeWith(`${echo}\nconsole.error("%s:", "all", ${values})`))
+          assert.strictEqual(
+            yield* textOf(".log pre"),
+            "n0: all: Set(2) { 1, 2 } Map(1) { 'a' => { b: [ 1n ] } } undefined NaN -0"
+          )
+        })
+      )
+
+      it.effect.each([
+        { name: "count-with-name", code: 0 },
+        { name: "count", code: 1 }
+      ])("saves $name in a file that gets the page's verdict from the page's command", ({ code, name }) =>
+        Effect.gen(function* () {
+          const reason = yield* run("2", nodeOf(name).replace('"./maelstrom.mjs"', "'./maelstrom.mjs'; // Mine."))
+          assert.strictEqual(reason.includes("The checker agrees"), code === 0)
+          const file = yield* saved
+          const terminal = yield* inTerminal((yield* textOf(".command")).replace(/^(npx )?/, "npx "), ...file)
+          assert.strictEqual(terminal.code, code, terminal.output)
+        })
       )
 
       it.effect("does not blame an error of node.call that the program has caught and logged", () =>
