@@ -4,6 +4,7 @@
 import { type Challenge, offered } from "../../src/challenges/Challenge.ts"
 import { flagArguments, withSamples } from "./Challenges.ts"
 import * as Arguments from "./test-flags/Arguments.ts"
+import { quoted } from "./Text.ts"
 
 /** Flags by name, without dashes; a switch has the value `true`. An absent flag has the challenge's official value. */
 export interface Flags {
@@ -49,6 +50,9 @@ export const split = (text: string): ReadonlyArray<string> =>
         double?.replaceAll(/\\(["\\])/g, "$1") ?? single ?? escaped!
     )
   )
+
+/** The line that pages show for arguments of `glomers test`. */
+export const toCommand = (words: ReadonlyArray<string>): string => quoted(["npx", "glomers", "test", ...words])
 
 /** The scenario of a line `npx glomers test …`, which a comment may follow; undefined for any other command. */
 export const fromCommand = (line: string): Scenario | undefined => {

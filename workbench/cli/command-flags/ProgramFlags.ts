@@ -1,7 +1,7 @@
 /** `--bin` and `--simulated`: the program that nodes run, and whether it runs in simulated time. */
 import { Console, Effect, Exit, Option } from "effect"
 import { type Command, Flag } from "effect/cli"
-import type { ProgramNodes } from "../../plan/TestPlan.ts"
+import type { Nodes, ProgramNodes } from "../../plan/TestPlan.ts"
 import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import { argumentsWithoutProgram } from "../../plan/test-flags/Operands.ts"
 import * as CommonFlags from "./CommonFlags.ts"
@@ -71,6 +71,10 @@ export const fitsLockStep = (bin: string): Effect.Effect<boolean> =>
 /** The flags that produce these nodes, without the arguments of the program. */
 export const flagsOf = ({ bin, kind }: ProgramNodes): ReadonlyArray<string> =>
   kind === "guest" && !bin.endsWith(".wasm") ? ["--bin", bin, "--simulated"] : ["--bin", bin]
+
+/** The end of a command line that runs these nodes: the flags and the arguments of their program, if they have one. */
+export const wordsOf = (nodes: Nodes): ReadonlyArray<string> =>
+  "bin" in nodes ? [...flagsOf(nodes), ...(nodes.args.length === 0 ? [] : ["--", ...nodes.args])] : []
 
 // Loaded on demand, as most tests run no program.
 const loadProgramFile = Effect.promise(() => import("../../world/guests/ProgramFile.ts"))

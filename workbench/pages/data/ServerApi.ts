@@ -35,12 +35,20 @@ export interface Runs {
   readonly runs: ReadonlyArray<ListedRun>
 }
 
+/** What the command line of a stored run or sweep says about its program. */
+export interface WithProgram {
+  /** The program under test, if the nodes were not our own. */
+  readonly program: string | null
+  /** The end of the command line: the flags that name the program, and its arguments. Empty for our own nodes. */
+  readonly programWords: ReadonlyArray<string>
+}
+
 /** A stored run with all facts that the comparison of two runs needs. */
-export interface Details extends ListedRun {
+export interface Details extends ListedRun, WithProgram {
   readonly title: string
   /** The findings of a strict check, one sentence each. */
   readonly problems: ReadonlyArray<{ readonly name: string; readonly message: string }>
-  /** The arguments of `glomers test` that repeat the run; null if they were not stored. */
+  /** The arguments of `glomers test` that repeat the run, without its program; null if they were not stored. */
   readonly arguments: ReadonlyArray<string> | null
   readonly files: ReadonlyArray<string>
 }
@@ -62,7 +70,7 @@ export interface LiveTest {
   readonly progress: Progress
   /** How long clients begin operations, in seconds of the test's clock. */
   readonly timeLimit: number
-  /** The stored run, once the test has ended. */
+  /** The stored run, if the test has left one. */
   readonly run?: { readonly path: string; readonly verdict: RunStatus }
   /** Why there is no verdict. */
   readonly problem?: string
@@ -94,8 +102,8 @@ export type Finding = Tally["findings"][string] & {
   readonly run: string | null
 }
 
-export interface SweepDetails extends Sweep {
-  /** The arguments of `glomers test` for one of its runs, without the seed. */
+export interface SweepDetails extends Sweep, WithProgram {
+  /** The arguments of `glomers test` for one of its runs, without the seed and the program. */
   readonly arguments: ReadonlyArray<string>
   readonly firstSeed: number
   readonly seconds: number

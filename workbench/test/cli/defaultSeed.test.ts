@@ -26,7 +26,7 @@ describeProgram("the default seed", (it) => {
       const test = yield* server.add({ arguments: args })
       assert.deepStrictEqual(
         [test.command, yield* server.verdictOf(test)],
-        [`glomers test ${unavailable} --seed ${seed}`, verdict]
+        [`npx glomers test ${unavailable} --seed ${seed}`, verdict]
       )
     })
   )

@@ -19,6 +19,7 @@ import { workloadNames } from "../../../workloads/Workloads.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
 import * as TextFile from "../../../stored-runs/TextFile.ts"
 import * as MaelstromResults from "../../../stored-runs/MaelstromResults.ts"
+import * as ProgramFlags from "../../command-flags/ProgramFlags.ts"
 import { queriedPath, Refusal, Store } from "./Store.ts"
 import { pathInStore } from "../../output/Output.ts"
 import * as JepsenLog from "../../../stored-runs/JepsenLog.ts"
@@ -73,7 +74,7 @@ const newestFirst = Order.combine(
  * Decodes only the parts of the report that are needed, and does not keep numbers exact: for thousands of runs that
  * would take seconds.
  */
-const read = Effect.fnUntraced(function* (
+export const read = Effect.fnUntraced(function* (
   root: string,
   folder: string
 ): Effect.fn.Return<ListedRun | undefined, never, FileSystem.FileSystem | Path.Path> {
@@ -102,15 +103,18 @@ const read = Effect.fnUntraced(function* (
     const { anomalies = [], limits = [], nodes, options, results, valid, warnings = [], workload } = own.value
     const known = workloadNames.find((name) => name === workload)
     const measured = known && results && { workload: known, results: MaelstromResults.results(known, results), limits }
-    if (measured && TestReport.isUnjudged(measured.results)) {
-      return unjudged
-    }
-    return {
+    const named: ListedRun = {
       ...unjudged,
       ...Struct.pick(own.value, ["workload", "challenge", "strategy", "seed"]),
       program: nodes !== undefined && "bin" in nodes ? nodes.bin : null,
       nodeCount: options?.nodeCount ?? null,
-      nemesis: options === undefined ? [] : ReportPage.faultNames(options),
+      nemesis: options === undefined ? [] : ReportPage.faultNames(options)
+    }
+    if (measured && TestReport.isUnjudged(measured.results)) {
+      return named
+    }
+    return {
+      ...named,
       found: [...new Set([...anomalies, ...warnings].map(({ name }) => name))],
       verdict: measured ? TestReport.verdict({ ...own.value, ...measured }) : valid ? "valid" : "invalid",
       figures: measured ? figures(measured) : []
@@ -205,6 +209,7 @@ const details = Effect.fn("StoredRuns.details")(function* (root: string, folder:
     // Pages cannot start a test of a cluster.
     arguments:
       Option.isSome(plan) && plan.value.nodes.kind !== "cluster" ? toArguments(yield* scenarioOf(plan.value)) : null,
+    programWords: Option.match(plan, { onNone: () => [], onSome: ({ nodes }) => ProgramFlags.wordsOf(nodes) }),
     files: yield* RunPage.names(folder)
   } satisfies Details
 })

@@ -1,11 +1,13 @@
 /** The API of the pages for sweeps: the list, and the details of a sweep with the distributions of its figures. */
-import { Array, Cache, Duration, Effect, Exit, Option } from "effect"
+import { Array, Cache, Duration, Effect, Exit, Option, Struct } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import { faultNames } from "../../../pages/data/ReportPage.ts"
 import type { Sweep, SweepDetails } from "../../../pages/data/ServerApi.ts"
+import { fromArguments, toArguments } from "../../../plan/Scenario.ts"
 import * as SeedSet from "../../../plan/SeedSet.ts"
 import * as SweepRecord from "../../../stored-runs/SweepRecord.ts"
 import * as Tally from "../../../search/Tally.ts"
+import * as ProgramFlags from "../../command-flags/ProgramFlags.ts"
 import { queriedPath, Refusal, Store } from "./Store.ts"
 import { pathInStore } from "../../output/Output.ts"
 
@@ -60,7 +62,9 @@ const summaryOf = (path: string, { began, plan, seeds, shown, tally }: SweepReco
 
 const detailsOf = (path: string, record: SweepRecord.SweepRecord): SweepDetails => ({
   ...summaryOf(path, record),
-  arguments: record.arguments,
+  arguments: withoutProgram(record.arguments),
+  program: "bin" in record.plan.nodes ? record.plan.nodes.bin : null,
+  programWords: ProgramFlags.wordsOf(record.plan.nodes),
   firstSeed: record.seeds.first,
   seconds: record.millis / 1000,
   figures: Object.entries(record.tally.figures).map(([name, distribution]) => {
@@ -68,3 +72,8 @@ const detailsOf = (path: string, record: SweepRecord.SweepRecord): SweepDetails 
     return { name, median, p95, p99, counts: Tally.counts(distribution) }
   })
 })
+
+const withoutProgram = (words: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const { challenge, flags } = fromArguments(words)
+  return toArguments({ challenge, flags: Struct.omit(flags, ["bin", "simulated"]) })
+}

@@ -10,7 +10,7 @@ import * as RunFiles from "./RunFiles.ts"
 import * as StoredRuns from "./StoredRuns.ts"
 import { Store } from "./Store.ts"
 import * as SweepApi from "./SweepApi.ts"
-import * as Tests from "./TestQueue.ts"
+import * as TestApi from "./TestApi.ts"
 import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
@@ -24,7 +24,7 @@ export const serveStore = Effect.fn("serveStore")(function* ({ host, port, store
   // The default store is created if necessary, since the page can start the first run.
   yield* store === "store" ? prepareFolder(store) : Effect.void
   const isLocal = Listener.isLocal(host)
-  const routes = Layer.mergeAll(appPage, StoredRuns.api, SweepApi.layer, Tests.api(isLocal), RunFiles.layer)
+  const routes = Layer.mergeAll(appPage, StoredRuns.api, SweepApi.layer, TestApi.layer(isLocal), RunFiles.layer)
   const announce = Effect.fnUntraced(function* (url: string) {
     yield* Console.log(`${url} shows the runs in ${store}. Ctrl-C ends it.`)
     yield* remark(isLocal ? [] : ["warning: anyone who can reach this machine can view runs and start tests."])

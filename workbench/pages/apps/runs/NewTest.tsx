@@ -1,16 +1,64 @@
-/** The page that starts a test, with the settings of a stored run if it is repeated. */
-import { fromArguments, split } from "../../../plan/Scenario.ts"
+/** The page that starts a test, with the settings and the program of a stored run or sweep if it is repeated. */
+import { useSignal } from "@preact/signals"
+import { useEffect } from "preact/hooks"
+import { fromArguments, split, toCommand } from "../../../plan/Scenario.ts"
 import { quoted } from "../../../plan/Text.ts"
 import { ScenarioForm } from "../../views/ScenarioForm.tsx"
 import { Page, useLoaded } from "./Page.tsx"
-import { choices, run, start } from "./Server.ts"
+import * as Server from "./Server.ts"
 
-/** `from` is the stored run to repeat. Without it, the form starts with the arguments in `command`. */
-type Props = { readonly from: string | null; readonly command: string }
+interface Props {
+  /** The stored run to repeat. */
+  readonly from: string | null
+  /** The sweep of which a run is repeated. */
+  readonly sweep: string | null
+  /** The arguments with which the form starts, instead of the stored ones. */
+  readonly command: string | null
+}
 
-const load = async ({ command, from }: Props) => {
-  const [{ challenges, faults }, repeated] = await Promise.all([choices(), from === null ? undefined : run(from)])
-  const scenario = fromArguments(repeated?.arguments ?? split(command || "3b"))
+export const NewTestPage = (props: Props) => {
+  const { found, problem } = useLoaded(() => load(props))
+  const isSent = useSignal(false)
+  // The browser's Back may show the page as it was left.
+  useEffect(() => addEventListener("pageshow", () => (isSent.value = false)), [])
+  const source = props.from ?? props.sweep
+  const title = source === null ? "Run a test" : "Run again with …"
+  const form = found.value
+  const hasProgram = (words: ReadonlyArray<string>) =>
+    form?.program !== undefined && !("strategy" in fromArguments(words).flags)
+  const commandOf = (words: ReadonlyArray<string>) =>
+    toCommand(hasProgram(words) ? [...words, ...form!.programWords] : words)
+  const submit = async (words: ReadonlyArray<string>) => {
+    if (isSent.value) {
+      return
+    }
+    isSent.value = true
+    try {
+      await Server.start(words, hasProgram(words) ? source : null)
+      keepInAddress(words)
+      location.assign("/")
+    } catch (error) {
+      problem.value = (error as Error).message
+      isSent.value = false
+    }
+  }
+  return (
+    <Page title={title} problem={problem.value}>
+      <h1>{title}</h1>
+      {form?.isUnknown === true && <p>{source} does not say how it was run. Choose a test yourself.</p>}
+      {form !== undefined && (
+        <div class="card">
+          <ScenarioForm {...form} usualSeed="default" commandOf={commandOf} onSubmit={submit} />
+        </div>
+      )}
+    </Page>
+  )
+}
+
+const load = async ({ command, from, sweep }: Props) => {
+  const stored = from !== null ? Server.run(from) : sweep !== null ? Server.sweep(sweep) : undefined
+  const [{ challenges, faults }, repeated] = await Promise.all([Server.choices(), stored])
+  const scenario = fromArguments(command ? split(command) : (repeated?.arguments ?? ["3b"]))
   // These entries have no strategies or flags to choose from.
   const others = [
     { id: "all", title: "of Gossip Glomers", strategies: [], flags: {} },
@@ -20,32 +68,14 @@ const load = async ({ command, from }: Props) => {
     choices: { challenges: [...others, ...challenges], faults },
     scenario,
     program: (repeated?.arguments && repeated.program) ?? undefined,
+    programWords: repeated?.programWords ?? [],
     isUnknown: repeated?.arguments === null
   }
 }
 
-export const NewTestPage = ({ command, from }: Props) => {
-  const { found, problem } = useLoaded(() => load({ command, from }))
-  const title = from === null ? "Run a test" : "Run again with …"
-  const form = found.value
-  const hasProgram = (words: ReadonlyArray<string>) =>
-    form?.program !== undefined && !("strategy" in fromArguments(words).flags)
-  const commandOf = (words: ReadonlyArray<string>) =>
-    quoted(["glomers", "test", ...words, ...(hasProgram(words) ? ["--bin", "./node.mjs", "--simulated"] : [])])
-  const submit = (words: ReadonlyArray<string>) =>
-    start(words, hasProgram(words) ? from : null).then(
-      () => location.assign("/"),
-      ({ message }: Error) => (problem.value = message)
-    )
-  return (
-    <Page title={title} problem={problem.value}>
-      <h1>{title}</h1>
-      {form?.isUnknown === true && <p>{from} does not say how it was run. Choose a test yourself.</p>}
-      {form !== undefined && (
-        <div class="card">
-          <ScenarioForm {...form} usualSeed="default" commandOf={commandOf} onSubmit={submit} />
-        </div>
-      )}
-    </Page>
-  )
+/** Lets the browser's Back return to the form as it was sent. */
+const keepInAddress = (words: ReadonlyArray<string>): void => {
+  const address = new URL(location.href)
+  address.searchParams.set("command", quoted(words))
+  history.replaceState(null, "", address)
 }

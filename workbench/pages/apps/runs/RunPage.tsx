@@ -122,7 +122,7 @@ const Comparison = ({ runs }: { readonly runs: ReadonlyArray<Details> }) => {
 
 /** The settings and results of a run, in the order in which they are shown. */
 const factsOf = (details: Details): ReadonlyMap<string, string> => {
-  const { challenge, figures, nodeCount, problems, program, seed, strategy, workload } = details
+  const { challenge, figures, nemesis, nodeCount, problems, program, seed, strategy, workload } = details
   const { flags } = fromArguments(details.arguments ?? [])
   return new Map(
     [
@@ -130,7 +130,8 @@ const factsOf = (details: Details): ReadonlyMap<string, string> => {
       ["strategy", strategy ?? program],
       ["seed", seed],
       ["nodes", nodeCount],
-      ...Object.entries(flags).filter(([name]) => !["strategy", "seed", "node-count"].includes(name)),
+      ["faults", nemesis.join(", ") || (details.arguments === null ? null : "none")],
+      ...Object.entries(flags).filter(([name]) => !["strategy", "seed", "node-count", "nemesis"].includes(name)),
       ...figures.map(({ name, text }) => [name, text]),
       ["found", [...new Set(problems.map(({ name }) => name))].join(", ")]
     ].flatMap(([name, value]) => (value === null || value === "" ? [] : [[String(name), String(value)] as const]))

@@ -1,10 +1,11 @@
 /** The list of stored runs, with filters and two runs to compare, and the tests that were started from this page. */
-import { computed, signal, useSignal } from "@preact/signals"
+import { computed, type Signal, signal, useSignal } from "@preact/signals"
 import { useEffect } from "preact/hooks"
+import { counted } from "../../../plan/Text.ts"
 import type { LiveTest, ListedRun, Runs } from "../../data/ServerApi.ts"
 import { type Column, listKey, number, Table, Time } from "./Page.tsx"
 import { VerdictBadge } from "./RunPage.tsx"
-import { runs, stop, withQuery } from "./Server.ts"
+import { runs, stop, tests, withQuery } from "./Server.ts"
 
 /** Fields by which runs are filtered. An empty text matches every run. */
 const fields = ["verdict", "challenge", "workload", "strategy"] as const
@@ -29,34 +30,41 @@ const textOf = ({ challenge, found, nemesis, path, program, strategy, verdict }:
 const byName = new Intl.Collator("en", { numeric: true }).compare
 
 const stored = signal<Runs | undefined>(undefined)
-const problem = signal("")
+/** Why the runs could not be loaded, and why the tests could not; empty if they were loaded. */
+const runsProblem = signal("")
+const testsProblem = signal("")
+const problem = computed(() => testsProblem.value || runsProblem.value)
 const filter = signal(filterFrom(location.search))
 const query = computed(() => `${new URLSearchParams(Object.entries(filter.value).filter(([, text]) => text !== ""))}`)
 const shown = computed(() => (stored.value?.runs ?? []).filter((run) => matches(run, filter.value)))
 const chosen = signal<ReadonlyArray<string>>([])
 const liveTests = signal<ReadonlyArray<LiveTest>>([])
-/** Whether the server is gone. The browser keeps trying to reach it. */
-const isAlone = signal(false)
 
-const load = () =>
-  runs().then(
-    (found) => {
-      stored.value = found
-      problem.value = ""
-    },
-    ({ message }: Error) => (problem.value = message)
-  )
+const loader =
+  <A,>(request: () => Promise<A>, data: Signal<A>, failure: Signal<string>) =>
+  (): Promise<unknown> =>
+    request().then(
+      (found) => {
+        data.value = found
+        failure.value = ""
+      },
+      ({ message }: Error) => (failure.value = message)
+    )
+
+const load = loader(runs, stored, runsProblem)
+const loadTests = loader(tests, liveTests, testsProblem)
+
+/** The page polls, because a browser keeps only six connections to a server, for all its tabs together. */
+const followTests = (): void =>
+  void loadTests().then(() => setTimeout(followTests, liveTests.value.some(isGoing) ? 200 : 1000))
+
+const stopTest = ({ id }: LiveTest): void => void stop(id).then(loadTests, loadTests)
 
 const begin = () => {
   document.title = "Runs"
-  const events = new EventSource("/api/tests")
-  events.addEventListener("error", () => (isAlone.value = true))
-  events.addEventListener("tests", ({ data }) => {
-    isAlone.value = false
-    liveTests.value = JSON.parse(data)
-  })
-  // The list is loaded now, when a test of this page is stored, and when the user returns from a terminal.
-  computed(() => liveTests.value.filter(({ run }) => run !== undefined).length).subscribe(load)
+  followTests()
+  // The list is loaded now, when a test of a page has ended, and when the user returns from a terminal.
+  computed(() => liveTests.value.flatMap((test) => (isGoing(test) ? [] : [test.id])).join()).subscribe(load)
   addEventListener("focus", load)
   query.subscribe((text) => {
     const address = text === "" ? "/" : `/?${text}`
@@ -76,10 +84,9 @@ export const RunsPage = () => {
           Run a test
         </a>
       </header>
-      {problem.value !== "" && <p role="alert">{problem.value}</p>}
-      {isAlone.value && (
+      {problem.value !== "" && (
         <p class="bad" role="alert">
-          The server does not answer. Start <code>glomers serve</code> again to go on from here.
+          {problem.value}
         </p>
       )}
       <LiveTests />
@@ -210,19 +217,17 @@ const columns: ReadonlyArray<Column<ListedRun>> = [
 ]
 
 const LiveTests = () => {
-  const tests = liveTests.value
-  return tests.length === 0 ? null : (
+  const all = liveTests.value
+  return all.length === 0 ? null : (
     <section class="card" aria-label="Tests started here">
       <ul class="live">
-        {tests.map((test) => (
+        {all.map((test) => (
           <LiveRow key={test.id} test={test} />
         ))}
       </ul>
-      {tests.length > 2 && (
+      {all.length > 2 && (
         <div class="buttons">
-          <button onClick={() => tests.forEach(({ id }) => void stop(id))}>
-            {tests.some(isGoing) ? "Cancel all" : "Dismiss all"}
-          </button>
+          <button onClick={() => all.forEach(stopTest)}>{all.some(isGoing) ? "Cancel all" : "Dismiss all"}</button>
         </div>
       )}
     </section>
@@ -232,8 +237,8 @@ const LiveTests = () => {
 const isGoing = ({ state }: LiveTest): boolean => state === "running" || state === "waiting"
 
 const LiveRow = ({ test }: { readonly test: LiveTest }) => {
-  const { command, id, problem, progress, remarks, run, state, timeLimit, title } = test
-  const { messages, operations, seconds } = progress
+  const { command, problem, progress, remarks, run, state, timeLimit, title } = test
+  const { seconds, smallest } = progress
   const isRunning = state === "running"
   const action = isGoing(test) ? "Cancel" : "Dismiss"
   return (
@@ -246,20 +251,27 @@ const LiveRow = ({ test }: { readonly test: LiveTest }) => {
         {problem !== undefined && <p class="bad">{problem}</p>}
       </div>
       <div class="state">
-        {isRunning && <progress aria-label={`${title} runs`} max={timeLimit} value={Math.min(seconds, timeLimit)} />}
-        {isRunning && ` ${seconds.toFixed(1)} s, ${number(operations)} operations, ${number(messages)} messages`}
+        {isRunning && smallest === undefined && (
+          <progress aria-label={`${title} runs`} max={timeLimit} value={Math.min(seconds, timeLimit)} />
+        )}
+        {isRunning && ` ${progressInWords(progress)}`}
         {/* Only the outcome is announced: a screen reader would never stop reading figures that keep changing. */}
         <span role="status">
           {run !== undefined && <VerdictBadge verdict={run.verdict} />}
           {state === "waiting" && "waits for its turn"}
           {state === "cancelled" && "cancelled"}
-          {state === "failed" && "could not run"}
+          {state === "failed" && run === undefined && "could not run"}
         </span>{" "}
         {run !== undefined && <a href={withQuery("/run", { path: run.path })}>Open the report</a>}
       </div>
-      <button aria-label={`${action} ${title}`} onClick={() => void stop(id)}>
+      <button aria-label={`${action} ${title}`} onClick={() => stopTest(test)}>
         {action}
       </button>
     </li>
   )
 }
+
+const progressInWords = ({ messages, operations, seconds, smallest }: LiveTest["progress"]): string =>
+  smallest === undefined
+    ? `${seconds.toFixed(1)} s, ${number(operations)} operations, ${number(messages)} messages`
+    : `shrinking: still fails with ${counted(smallest.operations, "operation")} (${number(smallest.tried)} tried)`

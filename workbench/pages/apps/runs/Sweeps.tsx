@@ -71,6 +71,7 @@ const Whole = ({ sweep }: { readonly sweep: SweepDetails }) => {
   const { challenge, faults, figures, firstSeed, runs, seconds, seeds, strategy, unjudged, unknown, valid } = sweep
   // The default search depends on the number of seeds.
   const again = [...sweep.arguments, ...(sweep.arguments.includes("--search") ? [] : ["--search", "random"])]
+  const range = `${firstSeed}..${firstSeed + seeds - 1}`
   const varied = figures.filter(({ counts }) => counts.length > 1)
   const constant = figures.filter(({ counts }) => counts.length === 1)
   return (
@@ -79,7 +80,7 @@ const Whole = ({ sweep }: { readonly sweep: SweepDetails }) => {
         {challenge} <span class="muted">{strategy}</span>
       </h1>
       <p class="muted">
-        <CommandLine text={`glomers sweep ${quoted(again)} --seeds ${firstSeed}..${firstSeed + seeds - 1}`} />
+        <CommandLine text={quoted(["npx", "glomers", "sweep", ...again, "--seeds", range, ...sweep.programWords])} />
       </p>
       <dl class="facts">
         <Fact name="Seeds" value={runs < seeds ? `${number(runs)} of ${number(seeds)}` : number(runs)} />
@@ -126,6 +127,8 @@ const Fact = ({ name, value }: { readonly name: string; readonly value: string }
 /** One row for each anomaly, and one column for each fault that was in force. */
 const Findings = ({ sweep }: { readonly sweep: SweepDetails }) => {
   const faults = [...new Set(sweep.findings.flatMap((finding) => Object.keys(finding.faults)))]
+  const formOf = (seed: number) =>
+    withQuery("/new", { sweep: sweep.path, command: quoted([...sweep.arguments, "--seed", String(seed)]) })
   const columns: ReadonlyArray<Column<Finding>> = [
     {
       name: "What",
@@ -155,7 +158,7 @@ const Findings = ({ sweep }: { readonly sweep: SweepDetails }) => {
       show: ({ runs, seeds }) => (
         <>
           {seeds.map((seed) => (
-            <a href={withQuery("/new", { command: quoted([...sweep.arguments, "--seed", String(seed)]) })}>{seed}</a>
+            <a href={formOf(seed)}>{seed}</a>
           ))}
           {runs > seeds.length && <span class="muted">…</span>}
         </>

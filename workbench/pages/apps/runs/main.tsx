@@ -10,7 +10,7 @@ const query = new URLSearchParams(location.search)
 const pages: { readonly [path: string]: VNode } = {
   "/run": <RunPage path={query.get("path") ?? ""} />,
   "/compare": <ComparePage paths={query.getAll("path")} />,
-  "/new": <NewTestPage from={query.get("from")} command={query.get("command") ?? ""} />,
+  "/new": <NewTestPage from={query.get("from")} sweep={query.get("sweep")} command={query.get("command")} />,
   "/sweeps": <SweepsPage />,
   "/sweep": <SweepPage path={query.get("path") ?? ""} />
 }

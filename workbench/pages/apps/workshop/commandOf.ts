@@ -1,5 +1,4 @@
-import { fromArguments } from "../../../plan/Scenario.ts"
-import { quoted } from "../../../plan/Text.ts"
+import { fromArguments, toCommand } from "../../../plan/Scenario.ts"
 import type { Program } from "./Answer.ts"
 
 /**
@@ -9,7 +8,7 @@ import type { Program } from "./Answer.ts"
 export const commandOf = (words: ReadonlyArray<string>, file: string | undefined): string => {
   const program = file === undefined ? [] : ["--bin", file, "--simulated"]
   const seed = "seed" in fromArguments(words).flags ? [] : ["--seed", "0"]
-  return quoted(["npx", "glomers", "test", ...words.toSpliced(1, 0, ...program), ...seed])
+  return toCommand([...words.toSpliced(1, 0, ...program), ...seed])
 }
 
 /** The path of a program in the folder of that terminal. */

@@ -3,26 +3,9 @@ import { Effect, FileSystem } from "effect"
 import * as Zlib from "node:zlib"
 import { readPage } from "../../../../pages/data/PageData.ts"
 import { describeProgram } from "../../../support/cli/Bundle.ts"
-import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { makeRun } from "../../../support/cli/commands/serve/maelstromRun.ts"
+import { parsed } from "../../../support/cli/Printed.ts"
 import { run, start } from "../../../support/cli/Process.ts"
-
-/** A run as Maelstrom leaves it behind, with the command line that it logs for our own nodes. */
-const makeRun = Effect.gen(function* () {
-  const fileSystem = yield* FileSystem.FileSystem
-  const recorded = `${import.meta.dirname}/../../../recorded/bc-ok-goA3d-1`
-  const folder = `${yield* temporaryDirectory}/broadcast/20230301T154512.123+0100`
-  yield* fileSystem.makeDirectory(folder, { recursive: true })
-  for (const name of ["history.jsonl", "results.edn"]) {
-    const packed = yield* fileSystem.readFile(`${recorded}/${name}.gz`)
-    yield* fileSystem.writeFile(`${folder}/${name}`, Zlib.gunzipSync(packed))
-  }
-  const command = "test -w broadcast --bin glomers.mjs --node-count 5 --nemesis partition -- node 3d --strategy tree"
-  yield* fileSystem.writeFileString(`${folder}/jepsen.log`, `Command line:\nlein run ${command}\n`)
-  yield* fileSystem.makeDirectory(`${folder}/net-journal`)
-  const stripe = `${import.meta.dirname}/../../../fixtures/maelstrom/net-journal/1.fressian.gz`
-  yield* fileSystem.writeFile(`${folder}/net-journal/1.fressian`, Zlib.gunzipSync(yield* fileSystem.readFile(stripe)))
-  return folder
-})
 
 describeProgram("a run of Maelstrom", (it) => {
   it.effect("has a page when it is opened, with its strategy and messages", () =>

@@ -1,35 +1,18 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
-import { Effect, FileSystem, Layer, Option, Schema, Stream } from "effect"
-import * as Sse from "effect/encoding/Sse"
-import { FetchHttpClient, HttpClient, HttpClientRequest, HttpClientResponse } from "effect/http"
-import type { LiveTest } from "../../../../pages/data/ServerApi.ts"
+import { Effect, FileSystem, Layer } from "effect"
 import { Bundle } from "../../../support/cli/Bundle.ts"
+import { serve } from "../../../support/cli/commands/serve/serve.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 import * as Process from "../../../support/cli/Process.ts"
 import { drawingNode, remarkOn, smallHeap } from "../../../support/cli/stoppedShrinking.ts"
 
-const services = Layer.mergeAll(Bundle.layer, NodeServices.layer, FetchHttpClient.layer)
+const services = Layer.mergeAll(Bundle.layer, NodeServices.layer)
 
 /** Serves a store, runs the program of one of its runs with these arguments, and returns the test once it has ended. */
 const testAgain = Effect.fnUntraced(function* (store, programOf, args, env = {}) {
-  const server = yield* Process.start(["serve", store, "--port", "0"], { env })
-  const url = (yield* server.line).split(" ")[0]!
-  const client = yield* HttpClient.HttpClient
-  yield* HttpClientRequest.post(`${url}/api/tests`).pipe(
-    HttpClientRequest.bodyJsonUnsafe({ arguments: args, programOf }),
-    client.execute,
-    Effect.flatMap(HttpClientResponse.filterStatusOk)
-  )
-  const ended = yield* client.get(`${url}/api/tests`).pipe(
-    HttpClientResponse.stream,
-    Stream.decodeText(),
-    Stream.pipeThroughChannel(Sse.decodeDataSchema(Schema.Array(Schema.Any))),
-    Stream.map(({ data: [test] }): LiveTest => test),
-    Stream.filter(({ state }) => state !== "waiting" && state !== "running"),
-    Stream.runHead
-  )
-  return Option.getOrThrow(ended)
+  const server = yield* serve(store, env)
+  return yield* server.endOf(yield* server.add({ arguments: args, programOf }))
 })
 
 it.live("glomers serve starts the program of a stored run again", () =>
@@ -42,7 +25,7 @@ it.live("glomers serve starts the program of a stored run again", () =>
 
     const { command, run: stored, state } = yield* testAgain(store, `echo/${run}`, ["1", ...flags, "--seed", "7"])
     assert.deepStrictEqual([state, stored?.verdict], ["ended", "valid"])
-    assert.strictEqual(command, `glomers test 1 ${flags.join(" ")} --seed 7 --bin ${executable} -- node 1`)
+    assert.strictEqual(command, `npx glomers test 1 ${flags.join(" ")} --seed 7 --bin ${executable} -- node 1`)
   }).pipe(Effect.scoped, Effect.provide(services))
 )
 

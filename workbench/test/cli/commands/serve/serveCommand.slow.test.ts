@@ -190,7 +190,7 @@ describe("glomers serve", () => {
         yield* act(() => page.getByText("Compare the two").click())
         const comparison = yield* textOf(page, ".comparison")
         assert.match(comparison, /strategy\s+replicated\s+flood/)
-        assert.match(comparison, /nemesis\s+–\s+partition/)
+        assert.match(comparison, /faults\s+none\s+partition/)
         assert.match(comparison, /time-limit\s+5\s+–/)
         assert.strictEqual(yield* act(() => page.locator("iframe").count()), 2)
         // Each chart has a line for either run.
@@ -207,7 +207,7 @@ describe("glomers serve", () => {
         yield* act(() => page.getByText("Run again with").click())
         assert.strictEqual(
           yield* textOf(page, ".command"),
-          "glomers test 3b --strategy flood --seed 7 --nemesis partition"
+          "npx glomers test 3b --strategy flood --seed 7 --nemesis partition"
         )
         yield* act(() => page.getByLabel("Nodes").fill("0"))
         yield* act(() => page.getByText("Run it").click())

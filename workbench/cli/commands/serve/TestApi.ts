@@ -1,0 +1,89 @@
+/** The API by which pages start, follow and stop tests. */
+import { ByteSize, Effect, Option, Schema } from "effect"
+import { HttpIncomingMessage, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import * as OfficialLimits from "../../../plan/OfficialLimits.ts"
+import { parseScenario } from "../../../plan/parseScenario.ts"
+import { toArguments, toCommand } from "../../../plan/Scenario.ts"
+import { requestOf, seedFlag } from "../../../plan/ScenarioPlan.ts"
+import type { ProgramNodes } from "../../../plan/TestPlan.ts"
+import { planOf } from "../../../plan/TestReport.ts"
+import * as TestRequest from "../../../plan/TestRequest.ts"
+import * as SweepRecord from "../../../stored-runs/SweepRecord.ts"
+import * as ProgramFlags from "../../command-flags/ProgramFlags.ts"
+import { maxBodySize } from "../../http/Listener.ts"
+import { Refusal, Store } from "./Store.ts"
+import { reportIn } from "./StoredRuns.ts"
+import * as TestQueue from "./TestQueue.ts"
+
+/**
+ * `/api/tests`: POST adds a test, GET lists all tests, and DELETE `/api/tests/<id>` stops a test. Programs are started
+ * only if the server `isLocal`, so that other machines cannot run them.
+ */
+export const layer = (isLocal: boolean) =>
+  HttpRouter.use(
+    Effect.fnUntraced(function* (router) {
+      const queue = yield* TestQueue.make
+      const { locate } = yield* Store
+
+      const add = Effect.gen(function* () {
+        const { arguments: words, programOf } = yield* HttpServerRequest.schemaBodyJson(NewTest)
+        if (programOf !== undefined && !isLocal) {
+          return yield* new Refusal({
+            status: 403,
+            text: "Programs can be started only if the server is not reachable from other machines."
+          })
+        }
+        const program = programOf === undefined ? undefined : yield* programIn(yield* locate(programOf), programOf)
+        return HttpServerResponse.jsonUnsafe(yield* Effect.forEach(yield* ordersOf(words, program), queue.add))
+      }).pipe(
+        Effect.provideService(HttpIncomingMessage.MaxBodySize, maxBodySize),
+        Effect.catchTag("CannotRun", ({ text }) => Refusal.invalid(text)),
+        Effect.catchTag("SchemaError", ({ message }) => Refusal.invalid(message)),
+        Effect.catchTag("HttpServerError", ({ message, reason }) =>
+          reason._tag === "RequestParseError" && reason.reason === "BodyTooLarge"
+            ? new Refusal({ status: 413, text: `A request may have at most ${ByteSize.format(maxBodySize)}.` })
+            : Refusal.invalid(message)
+        )
+      )
+
+      const cancel = Effect.gen(function* () {
+        const { id } = yield* HttpRouter.schemaPathParams(Schema.Struct({ id: Schema.NumberFromString }))
+        yield* queue.cancel(id)
+        return HttpServerResponse.empty()
+      })
+
+      yield* router.add("POST", "/api/tests", add)
+      yield* router.add("DELETE", "/api/tests/:id", cancel)
+      yield* router.add("GET", "/api/tests", Effect.map(queue.tests, HttpServerResponse.jsonUnsafe))
+    })
+  )
+
+/** The arguments of `glomers test`. A request cannot name a program, but only the run or the sweep that tested one. */
+const NewTest = Schema.Struct({ arguments: Schema.Array(Schema.String), programOf: Schema.optionalKey(Schema.String) })
+
+/** The program that the run or the sweep in a folder has tested. */
+const programIn = Effect.fnUntraced(function* (folder: string, name: string) {
+  const sweep = yield* SweepRecord.load(folder)
+  const report = Option.isSome(sweep) ? undefined : yield* reportIn(folder)
+  const nodes = Option.isSome(sweep) ? sweep.value.plan.nodes : report && planOf(report)?.nodes
+  return nodes !== undefined && "bin" in nodes
+    ? yield* ProgramFlags.nodesOf(nodes.bin, nodes.args, nodes.kind === "guest")
+    : yield* Refusal.notFound(`program of ${name}`)
+})
+
+/** The tests that the command line would run for these arguments, one for each challenge. */
+const ordersOf = Effect.fnUntraced(function* (words: ReadonlyArray<string>, program: ProgramNodes | undefined) {
+  const { challenge, flags } = yield* parseScenario(words)
+  const request = yield* requestOf({ challenge, flags }, program)
+  // Unlike a shared link, a test without a seed takes the default of `glomers test`.
+  const plans = yield* TestRequest.plans("seed" in flags ? request : { ...request, seed: undefined })
+  return plans.map((plan): TestQueue.Order => {
+    const scenario = { challenge: plan.challenge ?? "", flags: { ...flags, ...seedFlag(plan) } }
+    return {
+      plan,
+      shrink: request.shrink && plan.nodes.kind !== "process",
+      command: toCommand([...toArguments(scenario), ...ProgramFlags.wordsOf(plan.nodes)]),
+      remarks: OfficialLimits.remarks([plan], request)
+    }
+  })
+})
