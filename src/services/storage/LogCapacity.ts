@@ -8,15 +8,27 @@ import { StorageError } from "./StorageError.ts"
 
 /** The bytes of memory that the records of one log may need. By default it follows the limit of the process's heap. */
 export const LogCapacity = Context.Reference<number>("glomers/services/LogCapacity", {
-  defaultValue: () => {
-    // A browser has no `process`, and its disks are simulated.
-    const heap = globalThis.process?.getBuiltinModule?.("node:v8").getHeapStatistics().heap_size_limit ?? Infinity
-    return Math.max(heap - reservedBytes, heap / 8) * shareOfHeap
-  }
+  // A browser has no `process`, and its disks are simulated.
+  defaultValue: () => (globalThis.process === undefined ? Infinity : capacityOf(process))
 })
 
-/** The part of the heap's limit that belongs to the program, and to V8's spaces for new objects. */
-const reservedBytes = 256 << 20
+/** The default capacity in a process. The heap of Bun has no limit, and Node before 20.16 cannot tell its limit. */
+export const capacityOf = (
+  runtime: Pick<NodeJS.Process, "env" | "execArgv"> & Partial<Pick<NodeJS.Process, "getBuiltinModule" | "versions">>
+): number => {
+  const limit = runtime.getBuiltinModule?.("node:v8").getHeapStatistics().heap_size_limit
+  if (limit === undefined || runtime.versions?.["bun"] !== undefined) {
+    return Infinity
+  }
+  // The limit includes V8's spaces for new objects. They are a tenth at most, unless a flag has made the heap small.
+  const flags = [runtime.env["NODE_OPTIONS"], ...runtime.execArgv].join(" ")
+  const mebibytes = Number(/.*--max[-_]old[-_]space[-_]size=(\d+)/.exec(flags)?.[1])
+  const oldSpace = mebibytes > 0 ? mebibytes * 2 ** 20 : limit * 0.9
+  return Math.max(oldSpace - programBytes, oldSpace / 4) * shareOfHeap
+}
+
+/** The part of the heap that belongs to the program itself. */
+const programBytes = 32 << 20
 
 /** The rest of the heap is left for requests, and for errors of the estimate. */
 const shareOfHeap = 0.75
