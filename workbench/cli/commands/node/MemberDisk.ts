@@ -69,11 +69,12 @@ export const none: Effect.Success<ReturnType<typeof make>> = {
   announcement: Layer.empty
 }
 
-const alternatives = "name another folder with --data-dir and --node, or run without a disk with --durability memory"
+const alternatives = "name another folder with --data-dir, or run without a disk with --durability memory"
 
 /**
- * Logs a warning if a node starts in a new folder though it has stored data before: in another folder, or on a disk
- * that is not mounted. A test's temporary folder inside the node's usual folder does not count as a move.
+ * Logs a warning if a node's folder lacks the data of its last run: the folder is new, as on a disk that is not mounted,
+ * or the node has run elsewhere since. A folder names the place where it was last used, and a copy keeps that name.
+ * A test's temporary folder inside the node's usual folder does not count as a move.
  */
 const warnIfMoved = Effect.fnUntraced(function* (
   cluster: NatsCluster.ClusterName,
@@ -88,11 +89,15 @@ const warnIfMoved = Effect.fnUntraced(function* (
   if (Option.exists(usual, (parent) => folder.startsWith(`${parent}/`))) {
     return
   }
-  if (isNew && Option.isSome(usual)) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const file = `${yield* DataFolder.pathOf(dataDir, node)}/place`
+  const place = yield* Effect.option(fileSystem.readFileString(file))
+  if (Option.isSome(usual) && (isNew || Option.exists(place, (last) => last !== usual.value))) {
     yield* Effect.logWarning(
       `${node} starts without the data that it had in ${usual.value}: writes that only ${node} had stored are missing. ` +
-        `To restore them, start ${node} with that --data-dir, or with a copy of it`
+        `To restore them, start ${node} with that folder as its --data-dir, or with a copy of it`
     )
   }
   yield* folders.write(key, folder)
+  yield* Effect.mapError(fileSystem.writeFileString(file, folder), CannotRun.because)
 })

@@ -103,7 +103,7 @@ describe.skipIf(!NatsServer.isInstalled)("a node whose name another process take
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, Bundle.layer, NodeFileSystem.layer]))
   )
 
-  it.live("reports where its data was if it starts in a new or removed folder", () =>
+  it.live("reports where its data was if it starts in a new, outdated or removed folder, but not in a copy", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* fileSystem.makeTempDirectoryScoped()
@@ -116,14 +116,19 @@ describe.skipIf(!NatsServer.isInstalled)("a node whose name another process take
       })
       const reported = /n0 starts without the data that it had in [^:]+:(.*?):/
       const started = yield* Effect.forEach(["usual", "usual/of a test", "other", "usual"], startIn)
-      yield* fileSystem.remove(`${folder}/usual`, { recursive: true })
-      const last = yield* startIn("usual")
+      yield* fileSystem.makeDirectory(`${folder}/copy/n0`, { recursive: true })
+      for (const name of ["cluster", "place"]) {
+        yield* fileSystem.copyFile(`${folder}/usual/n0/${name}`, `${folder}/copy/n0/${name}`)
+      }
+      started.push(yield* startIn("copy"))
+      yield* fileSystem.remove(`${folder}/copy`, { recursive: true })
+      const last = yield* startIn("copy")
       const logs = yield* Effect.forEach(started, ({ ending }) => Effect.map(ending, ({ stderr }) => stderr))
       assert.deepStrictEqual(
         logs.map((text) => reported.exec(text)?.[1]),
-        [undefined, undefined, `${folder}/usual`, undefined]
+        [undefined, undefined, `${folder}/usual`, `${folder}/other`, undefined]
       )
-      assert.strictEqual(yield* last.errorOutput(reported), `${folder}/usual`)
+      assert.strictEqual(yield* last.errorOutput(reported), `${folder}/copy`)
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, Bundle.layer, NodeFileSystem.layer]))
   )
 })
