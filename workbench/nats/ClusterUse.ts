@@ -2,8 +2,9 @@
  * Whether a cluster has data that a test must not erase. The server stores the answer beside the cluster's record, so
  * it outlives the nodes. The stores alone cannot tell, because some nodes write to them as soon as they start.
  */
-import { Effect, Fiber, Option, Schedule, Schema, type Scope } from "effect"
+import { Config, Effect, Fiber, Option, Schedule, Schema, type Scope } from "effect"
 import { Init, type Message } from "../../src/protocol/Message.ts"
+import { TemporarilyUnavailable, toBody } from "../../src/protocol/RpcError.ts"
 import type { Transport } from "../../src/services/transport/Transport.ts"
 import * as Bucket from "./Bucket.ts"
 import * as NatsCluster from "./NatsCluster.ts"
@@ -35,6 +36,30 @@ export const begin = Effect.fnUntraced(function* (
 /** Records that an existing cluster has data of these users. */
 export const record = (cluster: NatsCluster.ClusterName, users: Users): Effect.Effect<void, NatsError, Nats> =>
   Effect.asVoid(Effect.flatMap(open(cluster), (entries) => entries.write(key, users)))
+
+/** The environment of a node that was started for a test, after which its data is erased. */
+export const testEnvironment = { GLOMERS_STARTED_FOR_TEST: "true" }
+
+/** A transport that protects the data of clients: it records their use, or refuses them in a {@link testEnvironment}. */
+export const guardingClients = Effect.fnUntraced(function* (
+  cluster: NatsCluster.ClusterName,
+  transport: Transport["Service"]
+): Effect.fn.Return<Transport["Service"], never, Nats | Scope.Scope> {
+  const isTested = yield* Effect.orDie(Config.withDefault(Config.Boolean("GLOMERS_STARTED_FOR_TEST"), false))
+  return isTested ? refusingClients(cluster, transport) : yield* recordingClients(cluster, transport)
+})
+
+const refusingClients = (cluster: NatsCluster.ClusterName, transport: Transport["Service"]): Transport["Service"] => {
+  const refusal = toBody(new TemporarilyUnavailable({ text: `a test is running on the cluster ${cluster}` }))
+  const refuse = ({ body: { msg_id }, dest, src }: Message) =>
+    msg_id === undefined
+      ? Effect.void
+      : transport.send({ src: dest, dest: src, body: { ...refusal, in_reply_to: msg_id } })
+  return {
+    ...transport,
+    run: (onMessage) => transport.run((message) => (isOfClient(message) ? refuse(message) : onMessage(message)))
+  }
+}
 
 /**
  * A transport that records the first request of a client before it passes that request on. If JetStream is slow or

@@ -103,7 +103,7 @@ export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
   const { countingRequests, transport } = yield* NatsFaults.makeTransport(cluster, lease.node, network)
   const lost = Effect.raceFirst(lease.lost, closed)
   const wrapped = yield* Effect.raceFirst(wrap(yield* initialised(transport, lease.node, nodes), lease), lost)
-  return { ...lease, replicas, transport: yield* ClusterUse.recordingClients(cluster, countingRequests(wrapped)), lost }
+  return { ...lease, replicas, transport: yield* ClusterUse.guardingClients(cluster, countingRequests(wrapped)), lost }
 })
 
 /** A transport that handles messages only after it is certain that no other process does, and sends none before. */

@@ -1,6 +1,6 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, Schema } from "effect"
+import { Effect, Fiber, Layer, Schema } from "effect"
 import * as Bucket from "../../nats/Bucket.ts"
 import { Nats } from "../../nats/Nats.ts"
 import * as NatsCluster from "../../nats/NatsCluster.ts"
@@ -66,6 +66,19 @@ describe.skipIf(!NatsServer.isInstalled)("a test", () => {
       yield* call('lin-kv write {"key":"own","value":77}')
       yield* isRefused
       assert.include(yield* call('lin-kv read {"key":"own"}'), "77")
+    }).pipe(Effect.scoped, Effect.provide(services))
+  )
+
+  it.live.each(["5a", "5b"])("keeps clients out of %s while it runs, since it erases their writes", (challenge) =>
+    Effect.gen(function* () {
+      const { call, run, start, state } = yield* testing
+      const { errorOutput } = yield* start(`cluster up ${challenge} --nodes 1`, "n0")
+      const tested = yield* Effect.forkChild(run(`test --time-limit 20 --rate 2 --out ${state}/store`))
+      yield* errorOutput(/n0 is up[^]*(n0 is up)/)
+      assert.include(yield* call(send, /a test is running/), "a test is running on the cluster demo")
+      assert.strictEqual((yield* Fiber.join(tested)).code, 0)
+      yield* call(send)
+      assert.include(yield* call(poll), "[[0,77]]")
     }).pipe(Effect.scoped, Effect.provide(services))
   )
 
