@@ -93,7 +93,11 @@ describe("the steps of a run that was not shrunk", () => {
 
   it.effect("show the later value that passed over the missing one, and the exchange that was under way", () =>
     Effect.gen(function* () {
-      const { all } = yield* explain("clears-batch-late", "broadcast", { nodeCount: 2, latency: "60 millis" })
+      const { all } = yield* explain("clears-batch-late", "broadcast", {
+        nodeCount: 2,
+        latency: "60 millis",
+        seed: "2"
+      })
       const { finding, steps } = shown(all, "lost")
       const [before, after] = steps.filter(({ body }) => body.type === "batch").map(({ body }) => body.messages[0])
       assert.isBelow(before, finding.value)

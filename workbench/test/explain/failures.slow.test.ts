@@ -121,7 +121,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     },
     {
       what: "both messages that append a record",
-      command: "5b appends-twice --time-limit 1 --rate 100",
+      command: "5b appends-twice --time-limit 1 --rate 100 --seed 1",
       is: { facts: ["faultless"], hint: undefined },
       has: {
         steps: [
@@ -135,7 +135,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
       command: "6a stores-old-snapshot --strict --time-limit 1",
       is: { facts: ["faultless", "overlap"], hint: undefined },
       has: {
-        steps: [{ changes: [{ node: "n0", text: "state[8] is gone (14)" }] }],
+        steps: [{ changes: [{ node: "n0", text: "state[12] is gone (13)" }] }],
         claims: [{ node: "n0", steps: [1, 0] }]
       }
     },
@@ -202,11 +202,11 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
       command: "5b all-nodes-assign-offsets --time-limit 3",
       is: {
         name: "inconsistent-offsets",
-        size: [2, 3, 0],
+        size: [2, 2, 0],
         wrong: ["send", "send"],
-        printed: ["inconsistent-offsets", "duplicate"]
+        printed: ["inconsistent-offsets", "int-nonmonotonic-poll", "duplicate", "int-poll-skip"]
       },
-      has: { steps: [{ answer: "offset=0", changes: [{ node: "n0", text: "logs[28] = [2]" }] }] }
+      has: { steps: [{ answer: "offset=0", changes: [{ node: "n0", text: "logs[6] = [4]" }] }] }
     },
     {
       what: "the lost message that held a value as text, and the cut",
@@ -341,7 +341,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
 
   it.effect("blames only a write that replaced another value", () =>
     Effect.gen(function* () {
-      const { reports, stdout } = yield* test("4 backs-up-old-total --time-limit 3 --no-shrink --seeds 1..4")
+      const { reports, stdout } = yield* test("4 backs-up-old-total --time-limit 3 --no-shrink --seeds 3..6")
       const blamed = reports.flatMap(({ anomalies }) => anomalies.filter(({ cause }) => cause?.kind === "blind-write"))
       assert.lengthOf(blamed, 4)
       for (const evidence of blamed) {

@@ -2,7 +2,10 @@
 import { type Machine, ticking } from "./Guest.ts"
 
 /** The global `Temporal` for a guest. The result is empty if the realm lacks that global, as it does before Node 26. */
-export const temporalOf = (realm: object, { wallNanos }: Machine): { readonly Temporal?: Temporal } => {
+export const temporalOf = (
+  realm: object,
+  { wallNanos }: Pick<Machine, "wallNanos">
+): { readonly Temporal?: Temporal } => {
   const real = (realm as { readonly Temporal?: Temporal }).Temporal
   if (real === undefined) {
     return {}

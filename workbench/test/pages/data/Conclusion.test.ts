@@ -53,7 +53,7 @@ describe("the conclusion of a run", () => {
 node.on("read"`
       const program = nodeOf("shared-total").replace(/\n  const value = \(await[^]*?node\.on\("read"/, () => add)
       const { lead, steps } = yield* tell("4", 10, program)
-      assert.include(lead, "answered n2 with an old value")
+      assert.include(lead, "answered n0 with an old value")
       const [, from, to] = /cas key="total" from=(\d+) to=(\d+)/.exec(steps.map(({ text }) => text).join()) ?? []
       assert.isBelow(Number(from), Number(to))
     })

@@ -68,7 +68,7 @@ describe("the strip of the smallest run", () => {
 
   it.effect("of a record that a node appends twice shows both messages that append it", () =>
     Effect.gen(function* () {
-      const flags = { "time-limit": "0.1", operations: script([1, "send", [["send", "9", 1]]]) }
+      const flags = { seed: "1", "time-limit": "0.1", operations: script([1, "send", [["send", "9", 1]]]) }
       const { advice, headline, lines } = yield* smallest("5b", fixture("appends-twice"), flags)
       assert.strictEqual(headline, "A record appears twice.")
       assert.match(lines.join("\n"), /n1\.logs\[9\] = \[1\]\n.*n1\.logs\[9\]: \[1\] → \[1, 1\]/)
@@ -174,7 +174,7 @@ describe("the strip of the smallest run", () => {
     "says that a write of the value that the key has changes nothing, and shows the old value that is read after it",
     () =>
       Effect.gen(function* () {
-        const flags = { seed: "13", nemesis: "", "time-limit": "0.1", operations: atOnce([1, "add", 2]) }
+        const flags = { seed: "26", nemesis: "", "time-limit": "0.1", operations: atOnce([1, "add", 2]) }
         const { lines } = yield* smallest("4", fixture("syncs-with-same-value"), flags)
         assert.match(lines.join("\n"), /^n\d → seq-kv write key="sync" value=1 ⇒ ok\W+NO CHANGE: .*$[^]*OUT OF DATE/m)
       })

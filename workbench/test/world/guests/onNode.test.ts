@@ -13,7 +13,10 @@ afterAll(removeAll)
 
 const fixtureOf = (name: string): string => `${import.meta.dirname}/../../fixtures/on-node/${name}.mjs`
 
-const programs = ["fs", "promises", "process", "modules", "public"].map((name) => ({ name, program: fixtureOf(name) }))
+const programs = ["fs", "promises", "process", "modules", "public", "locks"].map((name) => ({
+  name,
+  program: fixtureOf(name)
+}))
 
 /** The lines that a program prints on Node itself. */
 const onNode = (program: string, ...args: ReadonlyArray<string>) => {

@@ -1,5 +1,5 @@
 // Keeps its total under its own key of seq-kv, and trusts that reads of the other keys are fresh.
-// `glomers test 4 --time-limit 2` finds final-read-unacceptable.
+// `glomers test 4 --time-limit 2 --seed 1` finds final-read-unacceptable.
 import { Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
 
 const node = new Node()

@@ -1,5 +1,5 @@
 // Adds by compare-and-set, and trusts that a read of seq-kv is fresh.
-// `glomers test 4 --time-limit 2` finds final-read-unacceptable.
+// `glomers test 4 --time-limit 2 --seed 0` finds final-read-unacceptable.
 import { Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
 const node = new Node()
 async function total() {

@@ -1,0 +1,63 @@
+import { afterAll, assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { Echo } from "../../../../src/protocol/WorkloadCalls.ts"
+import * as Simulation from "../../../run/Simulation.ts"
+import * as BrowserScript from "../../../world/guests/BrowserScript.ts"
+import { nodeOf, removeAll, write } from "../../support/world/guests/programs.ts"
+
+afterAll(removeAll)
+
+const hosts = [
+  { host: "Node", programOf: (source: string) => ({ program: write({ "node.mjs": source }) }) },
+  { host: "a browser", programOf: (source: string) => BrowserScript.program({ "node.mjs": source }) }
+]
+
+const tools = `
+  const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis))
+  /** The last of several readings. */
+  const read = (times) => Array.from({ length: times }, () => performance.now()).at(-1);`
+
+/** Each adds to `gaps` the time across timers of 20 ms, from the last of some readings to the next reading. */
+const waits = (readings: number) => [
+  `for (let i = 0; i < 20; i++) { const began = read(${readings}); await sleep(20); gaps.push(read(1) - began) }`,
+  `for (let i = 0; i < 20; i++) { const slept = sleep(20), began = read(${readings}); await slept; gaps.push(read(1) - began) }`,
+  `setInterval(() => read(3), 10)
+   for (let i = 0; i < 20; i++) { const began = read(${readings}); await sleep(20); gaps.push(read(1) - began) }`,
+  `setInterval(() => { gaps.push(read(1) - last); last = read(${readings}) }, 20)
+   let last = read(${readings})
+   await sleep(410)`,
+  `const timer = setTimeout(() => gaps.push(read(1) - last), 20)
+   let last
+   for (let i = 0; i < 20; i++) { await sleep(i === 0 ? 5 : 25); timer.refresh(); last = read(${readings}) }
+   await sleep(25)`
+]
+
+describe.each(hosts)("the precise clock on $host", ({ programOf }) => {
+  const evaluate = (body: string) =>
+    Simulation.run(programOf(nodeOf(`(async () => { ${body} })()`, tools)), { size: 1 }, ({ nodes: [node] }) =>
+      Effect.map(node.connect("1 minute").call(Echo.echo, { echo: 0 }), ({ echo }) => echo as ReadonlyArray<number>)
+    )
+
+  it.effect.each([1, 2, 50].flatMap(waits))("shows a little more than d after a timer of d: %s", (wait) =>
+    Effect.gen(function* () {
+      const gaps = yield* evaluate(`const gaps = []; ${wait}; return gaps`)
+      assert.lengthOf(gaps, 20)
+      assert.isAbove(Math.min(...gaps), 20.0005)
+      assert.isBelow(Math.max(...gaps), 20.1)
+    })
+  )
+
+  it.effect("makes no timer late, and gains no more for many timers side by side than for one", () =>
+    Effect.gen(function* () {
+      const [exact, precise] = yield* evaluate(`
+        const [date, began] = [Date.now(), read(1)]
+        await Promise.all(Array.from({ length: 10 }, async (_, index) => {
+          await sleep(index + 1)
+          for (let i = 0; i < 1000; i++) await (read(1), sleep(10))
+        }))
+        return [Date.now() - date, read(1) - began]`)
+      assert.strictEqual(exact, 10_010)
+      assert.closeTo(precise - exact, 1, 0.1)
+    })
+  )
+})
