@@ -300,7 +300,19 @@ export const pinpoint = (): void => {
 
 /** Goes to the scenario of a run that the command line has stored. */
 export const openStored = (results: string): void =>
-  read({ stored: results }, "This file cannot be opened.", (scenario) => (location.hash = toLink(scenario)))
+  read({ stored: results }, cannotOpen, (scenario) => (location.hash = toLink(scenario)))
+
+export const refuseFile = (problem: string): void => {
+  stop()
+  refuse(cannotOpen, problem)
+}
+
+const cannotOpen = "This file cannot be opened."
+
+const refuse = (headline: string, problem: string): void => {
+  view.value = { kind: "refused", headline, text: problem }
+  reveal(".watch")
+}
 
 /** Runs the test of a form's arguments, which may belong to another challenge. */
 export const submit = (words: ReadonlyArray<string>): void =>
@@ -322,8 +334,7 @@ const read = (request: Request, headline: string, onRead: (scenario: Scenario) =
     if (answer.kind === "opened") {
       onRead(answer.scenario)
     } else if ("problem" in answer) {
-      view.value = { kind: "refused", headline, text: answer.problem }
-      reveal(".watch")
+      refuse(headline, answer.problem)
     }
   })
 }

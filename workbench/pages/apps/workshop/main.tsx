@@ -145,17 +145,20 @@ const Drafts = () => {
 
 /** Opens a script in the editor, and runs any other file: a program in WebAssembly, or the results of a stored run. */
 const openFile = async (file: File): Promise<void> => {
-  if (file.name.endsWith(".json")) {
-    Session.openStored(await file.text())
-    return
-  }
+  const { name } = file
   const bytes = await file.arrayBuffer()
-  if (file.name.endsWith(".wasm") || new Uint8Array(bytes).includes(0)) {
-    dropped.value = { name: file.name, wasm: bytes }
-    Session.run()
-  } else {
-    Session.replaceProgram(new TextDecoder().decode(bytes))
+  if (name.endsWith(".wasm") || (!/\.([cm]?js|json)$/.test(name) && new Uint8Array(bytes).includes(0))) {
+    dropped.value = { name, wasm: bytes }
+    return Session.run()
   }
+  const open = name.endsWith(".json") ? Session.openStored : Session.replaceProgram
+  let content: string
+  try {
+    content = new TextDecoder("utf-8", { fatal: true }).decode(bytes)
+  } catch {
+    return Session.refuseFile(`${name} is not valid UTF-8: save it as UTF-8`)
+  }
+  open(content)
 }
 
 const onChosen = ({ currentTarget: input }: { readonly currentTarget: HTMLInputElement }): void => {

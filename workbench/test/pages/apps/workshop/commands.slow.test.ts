@@ -129,6 +129,23 @@ describe.skipIf(browserPath === undefined)("the workshop's command", () => {
     )
 
     it.effect(
+      "refuses a program that is not in UTF-8, and keeps the learner's own",
+      story(async (tab) => {
+        await tab.go("1")
+        const before = await tab.shown()
+        for (const [name, buffer] of [
+          ["latin.mjs", Buffer.from("// café", "latin1")],
+          ["wide.js", Buffer.from("\ufeff// café", "utf16le")],
+          ["results.json", Buffer.from("\ufeff{}", "utf16le")]
+        ] as const) {
+          await tab.page.locator("input[type=file]").setInputFiles({ name, mimeType: "text/plain", buffer })
+          await tab.see(`${name} is not valid UTF-8: save it as UTF-8`)
+          assert.strictEqual(await tab.shown(), before)
+        }
+      })
+    )
+
+    it.effect(
       "takes neither a link's program nor its flags to another challenge of the form",
       story(async (tab) => {
         await tab.go(`${linkTo("3c", "// Theirs.")}&seed=7&loss=0.1`)
