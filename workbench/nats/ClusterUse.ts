@@ -40,7 +40,7 @@ export const record = (cluster: NatsCluster.ClusterName, users: Users): Effect.E
 /** The environment of a node that was started for a test, after which its data is erased. */
 export const testEnvironment = { GLOMERS_STARTED_FOR_TEST: "true" }
 
-/** A transport that protects the data of clients: it records their use, or refuses them in a {@link testEnvironment}. */
+/** A transport that records the use by clients, or refuses them in a {@link testEnvironment}, to protect their data. */
 export const guardingClients = Effect.fnUntraced(function* (
   cluster: NatsCluster.ClusterName,
   transport: Transport["Service"]

@@ -72,9 +72,9 @@ export const none: Effect.Success<ReturnType<typeof make>> = {
 const alternatives = "name another folder with --data-dir, or run without a disk with --durability memory"
 
 /**
- * Logs a warning if a node's folder lacks the data of its last run: the folder is new, as on a disk that is not mounted,
- * or the node has run elsewhere since. A folder names the place where it was last used, and a copy keeps that name.
- * A test's temporary folder inside the node's usual folder does not count as a move.
+ * Logs a warning if a node's folder lacks the data of its last run: the folder is new, as on a disk that is not
+ * mounted, or the node has run elsewhere since. A folder names the place where it was last used, and a copy keeps that
+ * name. A test's temporary folder inside the node's usual folder does not count as a move.
  */
 const warnIfMoved = Effect.fnUntraced(function* (
   cluster: NatsCluster.ClusterName,
