@@ -109,13 +109,13 @@ export const addDraft = ({ flags, id }: Place, origin: (typeof origins)[number],
 
 /**
  * The first program of a challenge. Without one of its own, it continues the program that passed the previous
- * challenge, or that is still in its official tests.
+ * challenge, or that is still in its official tests. A program that has failed those tests comes before our solution.
  */
 export const startOf = (id: string): string => {
   const { start } = tasks[id]!
   const before = ids[ids.indexOf(id) - 1]!
   return start === undefined
-    ? (candidateOf(before) ?? kept(`workshop ${before} passed`) ?? wayOf(before))
+    ? (candidateOf(before) ?? kept(`workshop ${before} passed`) ?? kept(`workshop ${before} failed`) ?? wayOf(before))
     : programs[start]!
 }
 
@@ -140,6 +140,9 @@ export const settle = (id: string, isPassed: boolean, code: string | undefined):
   // Another tab may have stored a later candidate.
   if (candidateOf(id) === code) {
     keepCandidate(id, undefined)
+  }
+  if (!isPassed && code !== undefined) {
+    keep(`workshop ${id} failed`, code)
   }
   if (isPassed || (code !== undefined && code === kept(`workshop ${id} passed`))) {
     if (code !== undefined) {

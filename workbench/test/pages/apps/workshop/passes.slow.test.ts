@@ -33,6 +33,22 @@ describe.skipIf(browserPath === undefined)("a pass in the workshop", () => {
     )
 
     it.effect(
+      "is not needed for the next challenge to continue the learner's program",
+      story(async ({ go, next, page, run, see, shown, write }) => {
+        // It hides its values at some seeds, but not at that of the first test.
+        const forgets = `${mine}\nif (Math.random() < 0.3) node.on("read", () => ({ messages: [] }))`
+        await go("3a")
+        await write(forgets)
+        await run()
+        await next()
+        await see("Your program for challenge 3a fails one of the 20 official tests")
+        await page.reload()
+        await page.locator(".cm-content", { hasText: /\S/ }).waitFor()
+        assert.strictEqual(await shown(), forgets)
+      })
+    )
+
+    it.effect(
       "is granted after the learner has moved on, has run other programs, and has loaded the page again",
       story(async ({ go, page, passed, run, shown, write }) => {
         await go("3a")
