@@ -47,9 +47,9 @@ export const make = (pid: number) => {
     }
   }
 
-  const request = async (given: unknown, second: Options | Work, third?: Work): Promise<unknown> => {
-    const [options, work] = third === undefined ? [{} as Options, second as Work] : [second as Options, third]
-    const { ifAvailable = false, mode = "exclusive", signal, steal = false } = options
+  const request = async (given: unknown, second: Options | Work | undefined, third?: Work): Promise<unknown> => {
+    const [options, work] = third === undefined ? [undefined, second as Work] : [second as Options, third]
+    const { ifAvailable = false, mode = "exclusive", signal, steal = false } = options ?? {}
     const name = String(given)
     signal?.throwIfAborted()
     const { held, pending } = queueOf(name)

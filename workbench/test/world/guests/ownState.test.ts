@@ -58,6 +58,7 @@ describe("a node in JavaScript", () => {
     [`Math.round(use("os").uptime() / 86_400)`, 400],
     [`use("perf_hooks").eventLoopUtilization().active + process.resourceUsage().userCPUTime`, 0],
     [`use("util").parseArgs({ strict: false }).values.loud`, true],
+    [`use("tty").WriteStream.prototype.hasColors(256, { FORCE_COLOR: "1" })`, false],
     [`use("path/posix").resolve("file")`, "/home/n0/file"]
   ] as const)("sees its own machine in %s", ([expression, expected]) =>
     Effect.map(evaluate(expression), (value) => assert.strictEqual(value, expected))
