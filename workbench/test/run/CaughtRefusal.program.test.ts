@@ -107,12 +107,14 @@ it.effect("a program in WebAssembly that ends after a refused call is told about
   })
 )
 
-it.live("glomers test exits with 2 if a run fails after a refused call", () =>
+it.live("glomers test exits with 2 if a run fails after a refused call, and stores that run without a verdict", () =>
   Effect.gen(function* () {
     const out = yield* temporaryDirectory
     const flags = ["--bin", catching(sleep, `"wrong"`), "--simulated", "--time-limit", "1", "--out", out]
     const { code, stderr } = yield* withoutThreads(out)(invoke(["test", "1", ...flags]))
     assert.strictEqual(code, 2)
-    assert.match(stderr, /Atomics\.wait .* no verdict/)
+    assert.match(stderr, /Atomics\.wait .* no verdict[^]*The run and its logs are in/)
+    const checked = yield* invoke(["check", `${out}/latest`])
+    assert.match(checked.stdout, /^challenge 1, seed \d+: unknown\n.*Atomics\.wait .* no verdict/)
   }).pipe(Effect.provide(NodeServices.layer))
 )
