@@ -59,12 +59,28 @@ export const make = (loop: EventLoop) => {
     awaited,
     awaitedPromise,
     awaitedStream,
+    blobs: { Blob: blobOf(Blob), File: blobOf(File) },
     webStreams: {
       CompressionStream: webStreamOf(CompressionStream, 0),
       DecompressionStream: webStreamOf(DecompressionStream, 1)
     }
   }
 }
+
+/** Node's own stream of a blob waits for a real `setImmediate` after each chunk, so its instances get another one. */
+const blobOf = (real: Function): Function =>
+  new Proxy(real, {
+    construct: (_, args, target) => {
+      const blob: Blob = Reflect.construct(real, args, target)
+      const start = async (controller: ReadableByteStreamController): Promise<void> => {
+        if (blob.size > 0) {
+          controller.enqueue(await blob.bytes())
+        }
+        controller.close()
+      }
+      return Object.defineProperty(blob, "stream", { value: () => new ReadableStream({ type: "bytes", start }) })
+    }
+  })
 
 const formats: Readonly<Record<string, readonly [compress: () => Transform, decompress: () => Transform]>> = {
   brotli: [Zlib.createBrotliCompress, Zlib.createBrotliDecompress],

@@ -67,6 +67,9 @@ describe("a node in JavaScript", () => {
   const text = `new Blob(["text".repeat(100_000)]).stream()`
 
   it.effect.each([
+    `new Response(new Blob(Array(100).fill("text"))).text()`,
+    `Array.fromAsync(new (use("buffer").File)(Array(100).fill("text"), "name").stream())`,
+    `Array.fromAsync(new Blob([]).stream())`,
     `new Response(${text}.pipeThrough(new CompressionStream("gzip")).pipeThrough(new DecompressionStream("gzip"))).text()`,
     `new Response(${text}.pipeThrough(new (use("stream/web").CompressionStream)("deflate"))).text()`,
     `WebAssembly.instantiate(Uint8Array.of(0, 97, 115, 109, 1, 0, 0, 0))`,
