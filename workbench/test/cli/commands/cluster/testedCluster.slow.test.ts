@@ -1,6 +1,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, FileSystem, Layer, Schedule } from "effect"
+import { connect } from "@nats-io/transport-node"
+import { Effect, FileSystem, Layer, Schedule, Stream } from "effect"
 import * as NatsServer from "../../../../testbed/NatsServer.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { run, start } from "../../../support/cli/Process.ts"
@@ -58,17 +59,18 @@ describe.skipIf(!NatsServer.isInstalled)("three processes on NATS", () => {
   it.live("lose no acknowledged record when the server is killed and restarted", () =>
     Effect.gen(function* () {
       const server = yield* NatsServer.NatsServer
-      const { cluster, glomers, test } = yield* up("5b")
+      const { test } = yield* up("5b")
       const load = ["--rate", "100", "--time-limit", "8", "--recovery", "3", "--availability", "0"]
+      const listener = yield* Effect.promise(() => connect({ servers: server.url }))
+      const messages = Stream.fromAsyncIterable(listener.subscribe(">"), String)
       const tester = yield* start([...test, ...load])
-      const offsets = Object.fromEntries(Array.from({ length: 20 }, (_, key) => [key, 0]))
-      const poll = run(glomers("call", "n0", "poll", JSON.stringify({ offsets })))
-      // A request before the test has restarted the nodes would make it refuse the cluster.
-      yield* cluster.errorOutput(/n0 is up[^]*(n0 is up)/)
-      yield* poll.pipe(
-        // The test has begun, however long its program took to start.
-        Effect.filterOrFail(({ code, stdout }) => code === 0 && stdout !== '{"msgs":{}}'),
-        Effect.retry({ times: 100, schedule: Schedule.spaced("100 millis") })
+      // The test has begun once it has acknowledged records, however long its program took to start.
+      yield* messages.pipe(
+        Stream.filter((message) => message.string().includes('"send_ok"')),
+        Stream.take(20),
+        Stream.runDrain,
+        Effect.timeout("2 minutes"),
+        Effect.ensuring(Effect.promise(() => listener.close()))
       )
       yield* server.kill
       yield* Effect.sleep("2 seconds")
