@@ -3,11 +3,14 @@
  *
  * On a real machine, more than d has passed after a timer of d. But a simulated timer must not be late, or a reply
  * would beat a timeout that is as long as its round trip. So the clocks gain instead, and keep their gains, as in
- * `WasiClocks.ofGo`. They gain only as much as they must, since the clocks of different nodes drift apart by that much.
+ * `WasiClocks.ofGo`. All nodes of a run gain together, as processes on one machine share its clock. They gain only as
+ * much as they must, since they drift away from `Date.now` by that much.
  */
 import { type Machine, ticking, tickNanos } from "./Guest.ts"
 
 export interface PreciseClocks extends Pick<Machine, "monotonicNanos" | "wallNanos"> {
+  /** The readings of both clocks at the guest's start. */
+  readonly origin: Readonly<Record<"monotonicNanos" | "wallNanos", bigint>>
   beginTurn(): void
   /**
    * Reports that the current turn begins a wait. The returned function ends the wait. Later readings are then more than
@@ -17,13 +20,13 @@ export interface PreciseClocks extends Pick<Machine, "monotonicNanos" | "wallNan
 }
 
 export const make = (machine: Machine): PreciseClocks => {
-  let gainedNanos = 0n
+  const { gain } = machine
   /** The furthest that a reading has been ahead of the machine's clock, up to the end of a turn. */
   let turn: { leadNanos?: bigint | undefined } = {}
 
   const clockOf = (read: () => bigint): (() => bigint) => {
     let now = 0n
-    const tick = ticking(() => now + gainedNanos)
+    const tick = ticking(() => now + gain.nanos)
     return () => {
       now = read()
       const shown = tick()
@@ -32,13 +35,14 @@ export const make = (machine: Machine): PreciseClocks => {
     }
   }
   return {
+    origin: { monotonicNanos: machine.monotonicNanos() + gain.nanos, wallNanos: machine.wallNanos() + gain.nanos },
     monotonicNanos: clockOf(machine.monotonicNanos),
     wallNanos: clockOf(machine.wallNanos),
     beginTurn: () => void (turn = { leadNanos: turn.leadNanos }),
     beginWait: () => {
       const began = turn
       return () => {
-        gainedNanos = began.leadNanos === undefined ? gainedNanos : max(gainedNanos, began.leadNanos + tickNanos)
+        gain.nanos = began.leadNanos === undefined ? gain.nanos : max(gain.nanos, began.leadNanos + tickNanos)
       }
     }
   }

@@ -60,4 +60,35 @@ describe.each(hosts)("the precise clock on $host", ({ programOf }) => {
       assert.closeTo(precise - exact, 1, 0.1)
     })
   )
+
+  /** A node tells how far its precise clock is ahead of `Date.now`. If it is sent `true`, it begins to read it often. */
+  const leading = (timer: string) =>
+    programOf(
+      nodeOf(
+        `(echo && scan(), [performance.timeOrigin + read(1) - Date.now(), read(1)])`,
+        `${tools} const scan = async () => { ${timer} }`
+      )
+    )
+
+  it.effect.each([
+    "setInterval(() => read(300), 10)",
+    "for (;;) await (read(40), sleep(1))",
+    "setInterval(() => { for (const began = read(1); read(1) - began < 2; ); }, 20)"
+  ])("agrees on all nodes, also after a restart, however often one of them reads it: %s", (timer) =>
+    Simulation.run(leading(timer), { size: 2 }, ({ nodes: [reader, other] }) =>
+      Effect.gen(function* () {
+        const ask = (node: typeof reader, echo = false) =>
+          Effect.map(node.connect("1 minute").call(Echo.echo, { echo }), ({ echo }) => echo as ReadonlyArray<number>)
+        yield* ask(reader, true)
+        yield* Effect.sleep("5 seconds")
+        const [[ofReader], [ofOther]] = [yield* ask(reader), yield* ask(other)]
+        assert.isAbove(ofReader, 100)
+        assert.closeTo(ofOther, ofReader, 3)
+        yield* other.restart
+        const [[ofRestarted, sinceStart], [later]] = [yield* ask(other), yield* ask(reader)]
+        assert.closeTo(ofRestarted, later, 3)
+        assert.isBelow(sinceStart, 50)
+      })
+    )
+  )
 })
