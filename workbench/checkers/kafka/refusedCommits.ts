@@ -1,7 +1,7 @@
 import { Predicate } from "effect"
 import { type ClientOperation, entries, type History } from "../../record/History.ts"
 import { callsWhere } from "../callsWhere.ts"
-import { errorText, promptNanos, refusedUnderLoad, startNanos } from "../Composite.ts"
+import { errorText, promptNanos, refusedUnderLoad, startOf } from "../Composite.ts"
 import { found } from "../findings/Finding.ts"
 import type { Anomaly } from "../Verdict.ts"
 
@@ -19,9 +19,10 @@ export const refusedCommits = (history: History, isPunctual: boolean): ReadonlyA
     return []
   }
   const loaded = refusedUnderLoad(history, maxOfficialClients)
+  const isStarting = startOf(history, isPunctual)
   const [first, ...others] = refused.filter(
     ({ completion, invocation }) =>
-      invocation.time > startNanos &&
+      !isStarting({ completion, invocation }) &&
       !loaded.has(completion!) &&
       (isPunctual || completion!.time - invocation.time < promptNanos)
   )

@@ -12,6 +12,8 @@ interface Refusal {
   readonly waiting?: number
   /** False if the node refuses the poll itself. */
   readonly isCommit?: boolean
+  /** Whether the client's first poll that succeeds comes after the refusal. */
+  readonly isFirst?: boolean
   readonly before?: ReadonlyArray<TinyEntry>
   readonly settings?: TestOptions.Settings
 }
@@ -20,13 +22,15 @@ interface Refusal {
 const judged = (refusal: Refusal) => {
   const { atSeconds = 2, before = [], error = "precondition-failed", isCommit = true, tookSeconds = 0.001 } = refusal
   const others = Array.from({ length: refusal.waiting ?? 0 }, (_, index) => ok(index + 1, "poll", [["poll", {}]]))
+  const answered = ok(0, "poll", [["poll", {}]])
   const entries: ReadonlyArray<TinyEntry> = [
     ...before,
-    ...ok(0, "poll", [["poll", {}]]),
+    ...(refusal.isFirst ? [] : answered),
     ...others.map(([invocation]) => invocation!),
     [0, "invoke", "poll", [["poll"]]],
     [0, "fail", "poll", [["poll"]], { error: [error, "no"], ...(isCommit && { "commit-index": 0 }) }],
-    ...others.map(([, completion]) => completion!)
+    ...others.map(([, completion]) => completion!),
+    ...(refusal.isFirst ? answered : [])
   ]
   const end = entries.findIndex(([, type]) => type === "fail")
   const history = tinyHistory(...entries).map((entry) =>
@@ -46,7 +50,9 @@ describe("a refused commit", () => {
     { error: "not-supported" },
     { error: busy, waiting: 3 },
     { waiting: 7 },
-    { settings: { latency: "100 millis" } }
+    { settings: { latency: "100 millis" } },
+    { isFirst: true },
+    { isFirst: true, atSeconds: 5, settings: { latency: "100 millis" } }
   ])("makes a test without faults invalid, and leaves Maelstrom's results as they are: %j", (refusal) => {
     const { anomalies, results, valid, warnings } = judged(refusal)
     assert.deepStrictEqual([valid, results.validity, warnings], [false, true, []])
@@ -59,6 +65,8 @@ describe("a refused commit", () => {
 
   it.each<Refusal>([
     { atSeconds: 1 },
+    { isFirst: true, settings: { latency: "100 millis" } },
+    { isFirst: true, atSeconds: 4.9, settings: { changePoints: 3 } },
     { isCommit: false },
     { error: busy, waiting: 4 },
     { tookSeconds: 0.2, settings: { latency: "100 millis" } },
