@@ -18,7 +18,7 @@ setInterval(() => {
     if (id !== node.id) node.send(id, { type: "batch", batch })
   }
   batch = []
-}, 1900)
+}, 1700)
 
 node.on("batch", (src, { batch }) => {
   for (const message of batch) messages.add(message)
