@@ -92,10 +92,14 @@ const warnIfMoved = Effect.fnUntraced(function* (
   const fileSystem = yield* FileSystem.FileSystem
   const file = `${yield* DataFolder.pathOf(dataDir, node)}/place`
   const place = yield* Effect.option(fileSystem.readFileString(file))
-  if (Option.isSome(usual) && (isNew || Option.exists(place, (last) => last !== usual.value))) {
+  const isOutdated = (latest: string): boolean => latest !== folder && Option.exists(place, (last) => last !== latest)
+  if (Option.isSome(usual) && (isNew || isOutdated(usual.value))) {
+    const wayBack = `start ${node} with that folder as its --data-dir, or with a copy of it`
     yield* Effect.logWarning(
       `${node} starts without the data that it had in ${usual.value}: writes that only ${node} had stored are missing. ` +
-        `To restore them, start ${node} with that folder as its --data-dir, or with a copy of it`
+        (isNew
+          ? `To restore them, ${wayBack}`
+          : `If that folder was a mistake, stay with this one. Otherwise ${wayBack}`)
     )
   }
   yield* folders.write(key, folder)

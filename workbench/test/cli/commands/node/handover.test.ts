@@ -128,6 +128,10 @@ describe.skipIf(!NatsServer.isInstalled)("a node whose name another process take
         logs.map((text) => reported.exec(text)?.[1]),
         [undefined, undefined, `${folder}/usual`, `${folder}/other`, undefined]
       )
+      // A node that returns from a mistyped folder must not be sent back there.
+      assert.include(logs[2], "To restore them")
+      assert.include(logs[3], "If that folder was a mistake")
+      assert.notInclude(logs[3], "To restore them")
       assert.strictEqual(yield* last.errorOutput(reported), `${folder}/copy`)
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, Bundle.layer, NodeFileSystem.layer]))
   )
