@@ -74,11 +74,13 @@ const blobOf = (real: Function): Function =>
       const blob: Blob = Reflect.construct(real, args, target)
       const start = async (controller: ReadableByteStreamController): Promise<void> => {
         if (blob.size > 0) {
-          controller.enqueue(await blob.bytes())
+          controller.enqueue(await Blob.prototype.bytes.call(blob))
         }
         controller.close()
       }
-      return Object.defineProperty(blob, "stream", { value: () => new ReadableStream({ type: "bytes", start }) })
+      const value = (): ReadableStream => new ReadableStream({ type: "bytes", start })
+      const isOverridden = blob.stream !== Blob.prototype.stream
+      return isOverridden ? blob : Object.defineProperty(blob, "stream", { value, writable: true, configurable: true })
     }
   })
 

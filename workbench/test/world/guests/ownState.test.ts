@@ -81,6 +81,14 @@ describe("a node in JavaScript", () => {
   )
 
   it.effect.each([
+    `new (class extends Blob { stream() { return "own" } })([]).stream()`,
+    `Object.assign(new File([], "name"), { stream: () => "own" }).stream()`,
+    `new Response(new (class extends Blob { bytes = 3 })(["own"]).stream()).text()`
+  ])("can give a blob members of its own: %s", (expression) =>
+    Effect.map(evaluate(expression), (value) => assert.strictEqual(value, "own"))
+  )
+
+  it.effect.each([
     [`Atomics.waitAsync(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10)`, "Atomics.waitAsync"],
     [`use("vm").runInThisContext("setTimeout")`, "vm.runInThisContext"],
     [`use("module")._load("node:timers")`, "module._load"],
