@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import { confusableTexts } from "../../../../test/support/protocol/confusableTexts.ts"
 import * as PageData from "../../../pages/data/PageData.ts"
 import * as RunData from "../../../pages/data/RunData.ts"
 
@@ -24,6 +25,14 @@ describe("the text of a page", () => {
     )
     assert.strictEqual(data.messages.body.length, 2)
     assert.deepStrictEqual(PageData.readPage(PageData.writePage(data)), data)
+  })
+
+  it("reads field names with escapes as they were written", () => {
+    const texts = confusableTexts("page", "1").map((text) => `{"anomalies":[${text}],"messages":{"body":[]}}`)
+    assert.deepStrictEqual(
+      texts.map((text) => PageData.writePage(PageData.readPage(text))),
+      texts
+    )
   })
 
   it("reads back a page without messages", () => {

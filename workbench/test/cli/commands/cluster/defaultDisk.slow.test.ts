@@ -6,6 +6,7 @@ import * as NatsServer from "../../../../testbed/NatsServer.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { machine } from "../../../support/cli/commands/cluster/machine.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import * as Process from "../../../support/cli/Process.ts"
 
 const services = Layer.mergeAll(NatsServer.layer(), Bundle.layer, NodeServices.layer)
 
@@ -31,6 +32,17 @@ describe.skipIf(!NatsServer.isInstalled)("a built-in node on NATS", () => {
       assert.lengthOf(foldersIn(state), Number(isKept))
       assert.lengthOf(stderr.match(/n0 keeps its data in /g) ?? [], Number(isKept))
       foldersIn(state).forEach((folder) => assert.strictEqual(statSync(`${state}/${folder}`).mode & 0o777, 0o700))
+    })()
+  )
+
+  it.live.each(["", "relative"])("has its folder in the home folder if XDG_STATE_HOME is '%s'", (XDG_STATE_HOME) =>
+    onServer(function* () {
+      const [HOME, cwd] = [yield* temporaryDirectory, yield* temporaryDirectory]
+      const line = `node 3a --nodes 1 --transport ${(yield* NatsServer.NatsServer).url}`
+      const node = yield* Process.start(line.split(" "), { cwd, env: { HOME, XDG_STATE_HOME } })
+      yield* node.errorOutput(/(n0 is up)/)
+      assert.lengthOf(foldersIn(`${HOME}/.local/state`), 1)
+      assert.isEmpty(globSync("*", { cwd }))
     })()
   )
 

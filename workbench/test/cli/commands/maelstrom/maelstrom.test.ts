@@ -66,6 +66,29 @@ describeProgram("glomers maelstrom", (it) => {
     })
   )
 
+  it.effect.each([
+    { flags: "3a", isKept: true },
+    { flags: "3a --durability memory", isKept: false },
+    { flags: "3b --strategy flood", isKept: false }
+  ])("stores the data of $flags in --data-dir, or says that it does not", ({ flags, isKept }) =>
+    Effect.gen(function* () {
+      const data = yield* temporaryDirectory
+      const { code, stderr } = yield* maelstrom([...flags.split(" "), "--data-dir", data])
+      assert.strictEqual(code, 0)
+      const files = yield* (yield* FileSystem.FileSystem).readDirectory(data, { recursive: true })
+      assert.strictEqual(files.join().includes("/n0/values.log"), isKept)
+      assert.strictEqual(stderr.includes("stores nothing in --data-dir"), !isKept)
+    })
+  )
+
+  it.effect("creates a --data-dir that only its owner can read", () =>
+    Effect.gen(function* () {
+      const data = `${yield* temporaryDirectory}/data`
+      yield* maelstrom(["3a", "--data-dir", data])
+      assert.strictEqual((yield* (yield* FileSystem.FileSystem).stat(data)).mode & 0o777, 0o700)
+    })
+  )
+
   it.effect("names a --data-dir that cannot be created, and does not start Maelstrom", () =>
     Effect.gen(function* () {
       const { code, out, stderr } = yield* maelstrom(["3a", "--data-dir", "package.json/data"])

@@ -5,8 +5,10 @@ import { systemError } from "effect/PlatformError"
 import { constants } from "node:os"
 import * as DataDirectory from "../../../../cli/commands/node/DataDirectory.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
+import * as LogFormat from "../../../../../src/services/storage/LogFormat.ts"
 import { Storage, StorageOfNode } from "../../../../../src/services/storage/Storage.ts"
 import * as LogRecorder from "../../../../../test/support/services/LogRecorder.ts"
+import { withReadLimit } from "../../../../../test/support/services/storage/withReadLimit.ts"
 
 layer(NodeServices.layer)("--data-dir", (it) => {
   it.effect("syncs the parent of a new folder, so the folder survives a power failure", () =>
@@ -45,6 +47,19 @@ layer(NodeServices.layer)("--data-dir", (it) => {
       log.append(12345)
       assert.strictEqual(log.size, 5)
     })
+  )
+
+  it.effect("checks a log that is too large to be read at once, up to its end", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* fileSystem.makeTempDirectoryScoped()
+      const bytes = LogFormat.file([LogFormat.header, JSON.stringify("x".repeat(3 * 2 ** 20))])
+      yield* fileSystem.makeDirectory(`${folder}/n0`)
+      yield* fileSystem.writeFile(`${folder}/n0/items.log`, bytes)
+      yield* DataDirectory.check(folder, "n0")
+      yield* fileSystem.writeFile(`${folder}/n0/items.log`, bytes.with(bytes.length - 100, 0x79))
+      assert.include((yield* Effect.flip(DataDirectory.check(folder, "n0"))).text, "items.log is damaged")
+    }).pipe(withReadLimit(2 ** 21))
   )
 
   it.effect("says that a node continues with the data of an earlier cluster", () =>
