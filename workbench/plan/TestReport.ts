@@ -237,22 +237,25 @@ export const mainProblem = ({ anomalies, results, strict, valid, warnings }: Tes
   return valid ? undefined : Finding.byWeight(problems)[0]
 }
 
-export type VerdictWord = "valid" | "over limit" | "unknown" | "invalid"
+export type VerdictWord = "valid" | "over limit" | "unknown" | "invalid" | "no verdict"
 
 interface Judged extends Pick<TestReport, "limits" | "results" | "valid"> {
   readonly strict?: boolean
-  readonly anomalies?: ReadonlyArray<Pick<Evidence, "isOverlooked">>
+  readonly anomalies?: ReadonlyArray<Pick<Evidence, "isOverlooked" | "name">>
   readonly warnings?: ReadonlyArray<{ readonly name: string }>
 }
 
 /**
  * The verdict in a word. It is also unknown if a strict judge only found something `undecided`, and invalid if this
- * judge found a bug where Maelstrom's checker has no verdict.
+ * judge found a bug where Maelstrom's checker has no verdict. A run that ended with {@link RunFailed} has no verdict.
  */
 export const verdict = (report: Judged): VerdictWord => {
   const { anomalies = [], limits, results, strict = false, valid, warnings = [] } = report
   if (valid) {
     return "valid"
+  }
+  if (anomalies.some(({ name }) => name === "node-failed")) {
+    return "no verdict"
   }
   if (anomalies.some(({ isOverlooked }) => isOverlooked)) {
     return "invalid"

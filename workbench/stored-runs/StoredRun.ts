@@ -16,6 +16,7 @@ import { problemOfNames } from "../plan/test-flags/NodeFlags.ts"
 import { excessOfCluster, excessOfRun, historyOptions, type UsualFlags } from "../plan/test-flags/TestFlags.ts"
 import type { TestPlan } from "../plan/TestPlan.ts"
 import * as TestReport from "../plan/TestReport.ts"
+import { workloadProblem } from "../plan/TestRequest.ts"
 import type { History } from "../record/History.ts"
 import { defaultOfMaelstrom, workloadNames } from "../workloads/Workloads.ts"
 import { keepLast, makeShortener } from "../world/hosts/NodeHost.ts"
@@ -116,7 +117,10 @@ export const repeatable = Effect.fn("StoredRun.repeatable")(function* (
         : `${file} is from a release that did not store flags: run the test again with glomers test ${challenge}`
     )
   }
-  yield* refuse(file, excessOfRun(plan.options) ?? problemOfNames(plan.options.nodeNames ?? []))
+  yield* refuse(
+    file,
+    excessOfRun(plan.options) ?? problemOfNames(plan.options.nodeNames ?? []) ?? workloadProblem(plan)
+  )
   return { file, plan, report }
 })
 

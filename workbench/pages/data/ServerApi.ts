@@ -5,16 +5,14 @@ import type { Entry } from "../../plan/Scenario.ts"
 import type { Tally } from "../../search/Tally.ts"
 import type { VerdictWord } from "../../plan/TestReport.ts"
 
-/** How a run ended; `no verdict` if it is still running, was killed, had a node that failed, or is only a history. */
-export type RunStatus = VerdictWord | "no verdict"
-
 /** A stored run in the list. Unknown fields are null. */
 export interface ListedRun {
   /** The folder within the store, with slashes. */
   readonly path: string
   /** The start, in milliseconds since 1970. */
   readonly began: number | null
-  readonly verdict: RunStatus
+  /** A run also has no verdict if it is still running, was killed, or is only a history. */
+  readonly verdict: VerdictWord
   readonly workload: string | null
   readonly challenge: string | null
   readonly strategy: string | null
@@ -71,7 +69,7 @@ export interface LiveTest {
   /** How long clients begin operations, in seconds of the test's clock. */
   readonly timeLimit: number
   /** The stored run, if the test has left one. */
-  readonly run?: { readonly path: string; readonly verdict: RunStatus }
+  readonly run?: { readonly path: string; readonly verdict: VerdictWord }
   /** Why there is no verdict. */
   readonly problem?: string
 }

@@ -5,6 +5,7 @@
  *
  * - {@link explicit}: effect/cli reads a `1` or `true` after a switch as its value, and `-wecho` as five flags.
  * - {@link lastOfEach}: effect/cli rejects a repeated flag, whereas Maelstrom uses the last.
+ * - {@link withEarlierFaults}: a test would drop the faults of an earlier flag, and pass a node that cannot bear them.
  * - {@link passThrough}: `glomers maelstrom` accepts any flag of Maelstrom, but effect/cli rejects unknown flags.
  * - {@link operands}: effect/cli appends the arguments after `--` to those before it, without marking where they begin.
  * - {@link plainNode}: a node must not load effect/cli, which would take longer than starting the node itself.
@@ -37,7 +38,28 @@ export const plainNode = (
 }
 
 /** The arguments in a form that effect/cli parses as Maelstrom would. */
-export const parsable = (args: Arguments): Arguments => lastOfEach(explicit(passThrough(mapOwn(args, withHyphens))))
+export const parsable = (args: Arguments): Arguments =>
+  lastOfEach(explicit(passThrough(withEarlierFaults(mapOwn(args, withHyphens)))))
+
+/** Adds to each list of faults the earlier lists of its flag, since only the last counts. An empty list stays empty. */
+const withEarlierFaults = (args: Arguments): Arguments => {
+  const lists = new Map([
+    ["--nemesis", ""],
+    ["--interventions", ""]
+  ])
+  const { parts } = walk(args, (flag) => lists.has(flag))
+  const joined = parts.flatMap((part) => {
+    const [{ flag = "", words }, list] = [part, valueOf(part)]
+    const earlier = lists.get(flag)
+    if (earlier === undefined || list === undefined) {
+      return words
+    }
+    const isAlone = earlier.trim() === "" || list.trim() === ""
+    lists.set(flag, isAlone ? list : `${earlier},${list}`)
+    return isAlone ? words : [flag, lists.get(flag)!]
+  })
+  return [...joined, ...args.slice(endOf(args))]
+}
 
 /** Editors turn the hyphens of a flag into dashes, and command lines are copied from them: `–-nemesis`, `—rate`. */
 const withHyphens = (arg: string): string => arg.replace(/^(?:[–—][-–]?|-[–—])(?=[a-z])/, arg.length === 2 ? "-" : "--")
@@ -130,9 +152,8 @@ export const flagsIn = (args: Arguments): ReadonlyArray<string> =>
 /** The values of each flag among arguments of Maelstrom, in order. Switches have none. */
 export const values = (args: Arguments): ReadonlyMap<string, ReadonlyArray<string>> => {
   const found = new Map<string, Array<string>>()
-  for (const { flag, words } of walk(explicit(args), () => true).parts) {
-    const [first = "", next] = words
-    const value = first.includes("=") ? first.slice(first.indexOf("=") + 1) : next
+  for (const part of walk(explicit(args), () => true).parts) {
+    const [{ flag }, value] = [part, valueOf(part)]
     if (flag !== undefined && value !== undefined) {
       found.set(flag, [...(found.get(flag) ?? []), value])
     }
@@ -173,6 +194,9 @@ interface Part {
   readonly flag: string | undefined
   readonly words: ReadonlyArray<string>
 }
+
+const valueOf = ({ words: [first = "", next] }: Part): string | undefined =>
+  first.includes("=") ? first.slice(first.indexOf("=") + 1) : next
 
 /** Splits arguments into parts, and into those after `--`; `trailing` is undefined without `--`. */
 const walk = (

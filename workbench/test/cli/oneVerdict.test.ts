@@ -9,6 +9,7 @@ import { Store } from "../../cli/commands/serve/Store.ts"
 import * as StoredRuns from "../../cli/commands/serve/StoredRuns.ts"
 import * as FailedTest from "../../exports/vitest/FailedTest.ts"
 import * as Simulate from "../../exports/vitest/simulate.ts"
+import * as ReportPage from "../../pages/data/ReportPage.ts"
 import { flagArguments } from "../../plan/Challenges.ts"
 import * as TestReport from "../../plan/TestReport.ts"
 import * as StoredRun from "../../stored-runs/StoredRun.ts"
@@ -23,16 +24,16 @@ const verdictIn = (stdout: string) => TestReport.verdict(Schema.decodeSync(TestR
 const verdictAt = (path: string) => Effect.map(StoredRun.open(path), ({ report }) => TestReport.verdict(report!))
 
 /** The verdicts in the list of `glomers serve`. */
-const served = Effect.fnUntraced(function* (store: string) {
+const served = (store: string) =>
+  Effect.map(answerOf(store, "/api/runs"), ({ runs }) => [...new Set(runs.map(({ verdict }: any) => verdict))].join())
+
+const answerOf = Effect.fnUntraced(function* (store: string, path: string) {
   const routes = StoredRuns.api.pipe(Layer.provide(Store.layer(store)), Layer.provideMerge(NodeServices.layer))
   const { handler } = yield* Effect.acquireRelease(
     Effect.sync(() => HttpRouter.toWebHandler(routes, { disableLogger: true })),
     ({ dispose }) => Effect.promise(dispose)
   )
-  const { runs }: any = yield* Effect.promise(async () =>
-    (await handler(new Request("http://glomers/api/runs"))).json()
-  )
-  return [...new Set(runs.map(({ verdict }: any) => verdict))].join()
+  return yield* Effect.promise(async (): Promise<any> => (await handler(new Request(`http://glomers${path}`))).json())
 })
 
 /** Asserts the verdict and exit code of every command with these flags, and the verdict of `it.simulate` with these settings. */
@@ -134,6 +135,54 @@ layer(NodeServices.layer, { excludeTestServices: true })(
           workload: "broadcast"
         })
       })
+    )
+
+    it.effect.each([
+      ["exits", "process.exit(3)"],
+      ["prints a line that is no message", 'console.log("oops")'],
+      ["fails after a call that the simulator refuses", 'process.getBuiltinModule("fs").watch(".")']
+    ])("give no verdict for a node that %s", ([, failure]) =>
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const folder = yield* temporaryDirectory
+        const [store, program] = [`${folder}/store`, `${folder}/node.mjs`]
+        const text = `import { serve } from "${programNamed("single-node")}"\nlet n = 0\nserve("echo", () => { if (++n > 2) ${failure} })`
+        yield* fs.writeFileString(program, text)
+        const glomers = (...args: ReadonlyArray<string>) => withoutThreads(`${folder}/other`)(invoke(args))
+        const test = yield* glomers("test", "1", "--bin", program, "--simulated", "--strict", "--out", store)
+        const check = yield* glomers("check", `${store}/latest`)
+        const asJson = yield* glomers("check", `${store}/latest`, "--json")
+        const replay = yield* glomers("replay", `${store}/latest`, "--out", store)
+        const pinpoint = yield* glomers("pinpoint", `${store}/latest`)
+        assert.deepStrictEqual(
+          [test, check, asJson, replay, pinpoint].map(({ code, stdout }) => [code, stdout]),
+          Array.from({ length: 5 }, () => [2, ""])
+        )
+        assert.match(check.stderr, /: no verdict\n +node-failed: n0 /)
+        assert.include(pinpoint.stderr, "has no verdict")
+        const { report } = yield* StoredRun.open(`${store}/latest`)
+        assert.strictEqual(report!.results.validity, "unknown")
+        assert.strictEqual(ReportPage.summary(report!, { files: [] }).verdict, "no verdict")
+        assert.strictEqual(yield* served(store), "no verdict")
+      }).pipe(Effect.scoped)
+    )
+
+    it.effect("show, but do not repeat, a stored run of built-in nodes with a workload that they lack", () =>
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const store = yield* temporaryDirectory
+        yield* invoke(["test", "1", "--time-limit", "1", "--out", store])
+        const file = `${store}/latest/results.json`
+        yield* fs.writeFileString(
+          file,
+          (yield* fs.readFileString(file)).replace('"challenge": "1"', '"challenge": "3b"')
+        )
+        const { code, stderr } = yield* invoke(["replay", file, "--out", store])
+        assert.strictEqual(code, 2)
+        assert.include(stderr, "challenge 3b do not implement echo")
+        const [{ path }] = (yield* answerOf(store, "/api/runs")).runs
+        assert.deepInclude(yield* answerOf(store, `/api/run?path=${path}`), { challenge: "3b", arguments: null })
+      }).pipe(Effect.scoped)
     )
 
     it.effect("give one verdict for a run over a limit", () =>

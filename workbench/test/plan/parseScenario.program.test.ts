@@ -1,11 +1,13 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect } from "effect"
+import { challenges } from "../../../src/challenges/registry.ts"
 import { parameters } from "../../cli/command-flags/testParameters.ts"
 import { parseScenario } from "../../plan/parseScenario.ts"
 import { split, toArguments } from "../../plan/Scenario.ts"
 import { planOf } from "../../plan/ScenarioPlan.ts"
 import { nameOf } from "../../plan/test-flags/TestFlags.ts"
+import { workloadNames } from "../../workloads/Workloads.ts"
 import { invoke } from "../support/cli/Invocation.ts"
 
 const planFor = (line: string) => Effect.flatMap(parseScenario(split(line)), (scenario) => planOf(scenario))
@@ -46,6 +48,35 @@ layer(NodeServices.layer, { excludeTestServices: true })("the arguments of a for
   )
 
   it.effect.each([
+    ["--nemesis crash --nemesis partition", ["crash", "partition"]],
+    ["--nemesis=crash,pause --rate 5 —nemesis=partition --nemesis crash", ["crash", "pause", "partition"]],
+    ["--nemesis crash --nemesis ''", []],
+    ["--nemesis crash --nemesis= --nemesis pause", ["pause"]]
+  ] as const)("add up the faults of %s", ([line, faults]) =>
+    Effect.map(planFor(`3c ${line}`), ({ options }) => assert.deepStrictEqual(options.nemesis, faults))
+  )
+
+  it.effect("add up the faults of several --interventions", () =>
+    Effect.gen(function* () {
+      const apart = yield* planFor("3b --interventions '1 crash n0' --interventions '2 restart n0, 3 heal'")
+      assert.deepStrictEqual(apart, yield* planFor("3b --interventions '1 crash n0, 2 restart n0, 3 heal'"))
+    })
+  )
+
+  it.effect("may name only a workload that the built-in nodes implement", () =>
+    Effect.gen(function* () {
+      for (const { id, workload: own } of challenges) {
+        for (const workload of workloadNames) {
+          const isImplemented = workload === own || [workload, own].every((name) => name.endsWith("-counter"))
+          const text = yield* Effect.match(planFor(`${id} -w ${workload}`), { onFailure: String, onSuccess: () => "" })
+          assert.strictEqual(text.includes(`do not implement ${workload}`), !isImplemented, `${id} -w ${workload}`)
+        }
+      }
+    })
+  )
+
+  it.effect.each([
+    "-w kafka",
     "-loss 0.5",
     "loss 0.5",
     "--los 0.5",

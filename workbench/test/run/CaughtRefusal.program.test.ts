@@ -115,6 +115,6 @@ it.live("glomers test exits with 2 if a run fails after a refused call, and stor
     assert.strictEqual(code, 2)
     assert.match(stderr, /Atomics\.wait .* no verdict[^]*The run and its logs are in/)
     const checked = yield* invoke(["check", `${out}/latest`])
-    assert.match(checked.stdout, /^challenge 1, seed \d+: unknown\n.*Atomics\.wait .* no verdict/)
+    assert.match(checked.stderr, /^glomers: challenge 1, seed \d+: no verdict\n.*Atomics\.wait .* no verdict/)
   }).pipe(Effect.provide(NodeServices.layer))
 )

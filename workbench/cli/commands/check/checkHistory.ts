@@ -1,18 +1,15 @@
 /** `glomers check`: judges a stored run and prints the verdict. */
 import { Console, Effect, Option, Path, Struct } from "effect"
-import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { singleRegister } from "../../../checkers/LinKvChecker.ts"
 import type { Validity } from "../../../checkers/Verdict.ts"
 import { cannotRun, Invalid } from "../../../plan/CannotRun.ts"
 import * as FailureText from "../../../plan/FailureText.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
-import * as JepsenLog from "../../../stored-runs/JepsenLog.ts"
 import * as MaelstromResults from "../../../stored-runs/MaelstromResults.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
-import { failureOf, lastLines } from "../../../world/hosts/NodeHost.ts"
 import type { Input } from "../../command-flags/CommonFlags.ts"
 import { nodeNames } from "../../command-flags/nodeNames.ts"
 import * as IgnoredFlags from "../../output/IgnoredFlags.ts"
@@ -21,7 +18,7 @@ import { openRun } from "../../inspecting/openRun.ts"
 import { remark } from "../../output/Output.ts"
 import type { parameters } from "./command.ts"
 
-/** Judges a history and prints the verdict. Fails with `Invalid` if it is not valid. */
+/** Judges a history and prints the verdict. Fails with `Invalid` if it is not valid, and with `CannotRun` without a verdict. */
 export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<typeof parameters>) {
   const run = yield* openRun(input.run)
   const { hasLimits, isText, options, report, settings, uncheckedLimits } = yield* judgeStored(run, {
@@ -29,7 +26,9 @@ export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<ty
     nodeNames: yield* nodeNames(input)
   })
   const { assumed, key, lacking = "does not say with which flags it was run" } = settings
-  yield* requireNoEndedNode(run)
+  if (TestReport.verdict(report) === "no verdict") {
+    return yield* cannotRun(FailureText.details(report).trimEnd())
+  }
   yield* IgnoredFlags.ofCheck({ ...report, hasLimits, areNodesUnknown: options.areNodesUnknown === true })
   // With other flags, a different verdict is expected.
   const hasOtherFlags = Option.isSome(input.consistencyModels) || Option.isSome(input.availability)
@@ -74,18 +73,6 @@ const aboutText = ({ added, finalGenerator }: AnyWorkload, strict: boolean): Rea
   added !== undefined || finalGenerator === undefined || !strict
     ? []
     : ["this format does not mark final operations, so --strict cannot check them as such"]
-
-/** If a node has ended, Maelstrom writes the history and no results. That history may look valid. */
-const requireNoEndedNode = Effect.fnUntraced(function* (run: StoredRun.StoredRun) {
-  const { folder } = run
-  const ended = Option.isSome(yield* MaelstromResults.load(folder)) ? undefined : yield* JepsenLog.endedNode(folder)
-  if (ended !== undefined) {
-    const { code, node } = ended
-    const text = `exited with code ${code} during the run, so it has no verdict: see ${folder}/jepsen.log`
-    const { log, message } = failureOf(NodeId.make(node), text, yield* StoredRun.endOfLog(run, node))
-    yield* cannotRun([message, ...lastLines(log)].join("\n  "))
-  }
-})
 
 /** A remark if Maelstrom's `results.edn` beside the history has another verdict. */
 const disagreement = Effect.fnUntraced(function* ({ folder }: StoredRun.StoredRun, validity: Validity) {

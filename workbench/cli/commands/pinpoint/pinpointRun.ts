@@ -4,7 +4,7 @@ import { fileName } from "../../../pages/data/PageData.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
 import { maxFutures } from "../../../search/pinpoint.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
-import { isUnjudged, mainProblem } from "../../../plan/TestReport.ts"
+import { isUnjudged, mainProblem, verdict } from "../../../plan/TestReport.ts"
 import { failureOf } from "../../../search/tryFuture.ts"
 import * as TurningPoint from "../../../search/TurningPoint.ts"
 import * as TextFile from "../../../stored-runs/TextFile.ts"
@@ -29,6 +29,9 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, r
   const { file, plan, report } = stored
   if (isUnjudged(report.results)) {
     return yield* cannotRun(`${name} was interrupted before its verdict: repeat it with glomers replay`)
+  }
+  if (verdict(report) === "no verdict") {
+    return yield* cannotRun(`${name} has no verdict: see glomers check`)
   }
   const problem = mainProblem(report)
   if (problem === undefined) {

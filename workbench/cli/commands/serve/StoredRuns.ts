@@ -14,6 +14,7 @@ import { scenarioOf } from "../../../plan/ScenarioPlan.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
 import { Nodes } from "../../../plan/TestPlan.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
+import { workloadProblem } from "../../../plan/TestRequest.ts"
 import * as Figures from "../../../run/Figures.ts"
 import { workloadNames } from "../../../workloads/Workloads.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
@@ -208,7 +209,9 @@ const details = Effect.fn("StoredRuns.details")(function* (root: string, folder:
     }),
     // Pages cannot start a test of a cluster.
     arguments:
-      Option.isSome(plan) && plan.value.nodes.kind !== "cluster" ? toArguments(yield* scenarioOf(plan.value)) : null,
+      Option.isSome(plan) && plan.value.nodes.kind !== "cluster" && workloadProblem(plan.value) === undefined
+        ? toArguments(yield* scenarioOf(plan.value))
+        : null,
     programWords: Option.match(plan, { onNone: () => [], onSome: ({ nodes }) => ProgramFlags.wordsOf(nodes) }),
     files: yield* RunPage.names(folder)
   } satisfies Details

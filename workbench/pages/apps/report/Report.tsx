@@ -108,7 +108,7 @@ const Proof = ({ data, isWhole }: Props & { readonly isWhole: Signal<boolean> })
       <div class="wide">
         <ul class="settings">
           <li class={isValid ? "good" : "bad"}>
-            <span aria-hidden="true">{isValid ? "✓" : "✕"}</span> <b>{verdict}</b>
+            <span aria-hidden="true">{isValid ? "✓" : verdict === "no verdict" ? "–" : "✕"}</span> <b>{verdict}</b>
           </li>
           {settings.map(({ name, text }) => (
             <li key={name}>

@@ -5,7 +5,8 @@ import * as Series from "../../data/Series.ts"
 import { packedIn, readPage } from "../../data/PageData.ts"
 import { unpack } from "../../views/unpack.ts"
 import { fromArguments } from "../../../plan/Scenario.ts"
-import type { Details, RunStatus } from "../../data/ServerApi.ts"
+import type { VerdictWord } from "../../../plan/TestReport.ts"
+import type { Details } from "../../data/ServerApi.ts"
 import { BackLink, type Column, Page, Table, useLoaded } from "./Page.tsx"
 import { fileUrl, run, withQuery } from "./Server.ts"
 
@@ -138,7 +139,7 @@ const factsOf = (details: Details): ReadonlyMap<string, string> => {
   )
 }
 
-const signs: { readonly [verdict in RunStatus]: string } = {
+const signs: { readonly [verdict in VerdictWord]: string } = {
   valid: "✓",
   "over limit": "▲",
   unknown: "?",
@@ -147,7 +148,7 @@ const signs: { readonly [verdict in RunStatus]: string } = {
 }
 
 /** A verdict as a word with a sign, so that readers do not depend on its colour. */
-export const VerdictBadge = ({ verdict }: { readonly verdict: RunStatus }) => (
+export const VerdictBadge = ({ verdict }: { readonly verdict: VerdictWord }) => (
   <span class={`badge ${verdict === "valid" ? "good" : verdict === "no verdict" ? "muted" : "bad"}`}>
     <span aria-hidden="true">{signs[verdict]}</span> {verdict}
   </span>

@@ -66,7 +66,7 @@ it.effect.each([
   "3b --search pct --node-count 3 --concurrency 2n --seed 4",
   "3b --nodes a,b --nemesis '' --interventions '1 crash a, 2 restart a' --seed 1",
   "6c --abort-rate 0.1 --durability synced --jitter 20 --time-limit 5 --seed 2",
-  "5b --workload echo --seed 0"
+  "4 --workload pn-counter --seed 0"
 ])("the command that repeats one of many runs gives the same plan: test %s", (line) =>
   Effect.gen(function* () {
     const plan = yield* planOf(line)

@@ -40,7 +40,7 @@ describeProgram("stdout", (it) => {
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       // The test is invalid, so the program ends with an exit code other than 0.
-      const test = `glomers test 3a -w echo --time-limit 30 --rate 100 --json --out '${out}'`
+      const test = `glomers test 6a --abort-rate 1 --availability 0.9 --no-shrink --time-limit 30 --rate 100 --json --out '${out}'`
       const { stdout } = yield* bash(`${test} | { sleep 2; cat; }`)
       assert.isAbove(stdout.length, 200_000)
       assert.strictEqual(parsed(stdout).length, 1)

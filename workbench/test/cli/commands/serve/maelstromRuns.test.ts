@@ -1,7 +1,7 @@
 import { assert } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import * as Zlib from "node:zlib"
-import { readPage } from "../../../../pages/data/PageData.ts"
+import { packedIn, readPage } from "../../../../pages/data/PageData.ts"
 import { describeProgram } from "../../../support/cli/Bundle.ts"
 import { makeRun } from "../../../support/cli/commands/serve/maelstromRun.ts"
 import { parsed } from "../../../support/cli/Printed.ts"
@@ -21,6 +21,21 @@ describeProgram("a run of Maelstrom", (it) => {
       assert.include(messages.body.join(), '"values":[7]')
       assert.strictEqual(summary.title, "challenge 3d, tree")
       assert.include(summary.figures[0], { name: "msgs/op", text: "3.7603", unit: "messages" })
+    })
+  )
+
+  it.effect("has no verdict on its page if a node has ended", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* makeRun
+      yield* fileSystem.remove(`${folder}/results.edn`)
+      const crash = "WARN Node n0 crashed with exit status 3.\n"
+      yield* fileSystem.writeFileString(`${folder}/jepsen.log`, crash, { flag: "a" })
+      yield* run(["open", folder], { PATH: "" })
+      const data = packedIn(yield* fileSystem.readFileString(`${folder}/report.html`))
+      const { summary } = readPage(Zlib.gunzipSync(Buffer.from(data, "base64")).toString())
+      assert.strictEqual(summary.verdict, "no verdict")
+      assert.include(`${summary.anomalies[0].message}`, "n0 exited with code 3")
     })
   )
 

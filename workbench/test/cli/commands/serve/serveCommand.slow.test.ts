@@ -242,12 +242,16 @@ describe("glomers serve", () => {
         ["-loss 0.5", "there is no flag -loss, did you mean --loss?"],
         ["loss 0.5", "expected one challenge, got: 3b, loss, 0.5"],
         ["--nemesis partition crash", "expected one challenge, got: 3b, crash"],
-        ["--strict yes", "expected one challenge, got: 3b, yes"]
+        ["--strict yes", "expected one challenge, got: 3b, yes"],
+        ["-w kafka", "the built-in nodes of challenge 3b do not implement kafka"]
       ] as const) {
         assert.strictEqual(yield* submit(flags), 400, flags)
         yield* act(() => page.getByRole("alert").filter({ hasText: refusal }).waitFor())
       }
-      yield* submit("-w kafka --time-limit 1 --no-shrink")
+      // The partitions of 3c are ticked already.
+      yield* act(() => page.getByLabel("Challenge").selectOption("3c"))
+      yield* submit("--nemesis crash --nemesis-interval 1 --availability total --no-shrink")
+      yield* act(() => page.waitForSelector(".live >> text=--nemesis partition,crash"))
       yield* act(() => page.waitForSelector(".live >> text=✕ invalid"))
     }).pipe(Effect.scoped, Effect.provide(services))
   )

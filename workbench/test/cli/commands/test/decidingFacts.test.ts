@@ -77,7 +77,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers", (it) => {
       assert.strictEqual(code, 2)
       assert.include(
         stderr,
-        "It logged: panic: assignment to entry in nil map\n  Its last lines on stderr:\n    started"
+        "It logged: panic: assignment to entry in nil map\n    Its last lines on stderr:\n      started"
       )
     })
   )

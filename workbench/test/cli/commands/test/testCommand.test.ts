@@ -82,7 +82,7 @@ describeProgram("glomers test", (it) => {
       const flags = ["--nodes", "alpha,beta", "--node", "gamma", "--time-limit", "1", "--out", out, "--json"]
       const named = yield* invoke(["test", "2", "--bin", "/bin/false", ...flags])
       assert.match(named.stderr, /(alpha|beta|gamma) exited with code 1/)
-      const { code, stdout } = yield* invoke(["test", "3a", "-w", "echo", ...flags])
+      const { code, stdout } = yield* invoke(["test", "2", "--interventions", "0.5 crash beta", ...flags])
       assert.strictEqual(code, 1)
       const [{ options, stored }] = parsed(stdout)
       assert.deepInclude(options, { nodeCount: 3, nodeNames: ["alpha", "beta", "gamma"], concurrency: 3 })
@@ -107,11 +107,12 @@ describeProgram("glomers test", (it) => {
   it.effect("exits with 1 and shows why if the run is invalid", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
-      const { code, stderr, stdout } = yield* invoke(["test", "3a", "-w", "echo", "--time-limit", "1", "--out", out])
+      const flags = "--abort-rate 1 --availability total --time-limit 1 --no-shrink".split(" ")
+      const { code, stderr, stdout } = yield* invoke(["test", "6a", ...flags, "--out", out])
       assert.strictEqual(code, 1)
       assert.strictEqual(stderr, "")
-      assert.include(stdout, "never-succeeded")
-      assert.match(stdout, /^3a +single-node +invalid .* 0$/m)
+      assert.include(stdout, "unavailable")
+      assert.match(stdout, /^6a +local +invalid .* 0$/m)
     })
   )
 
@@ -158,14 +159,14 @@ describeProgram("glomers test", (it) => {
       assert.match(passed.stdout, /^in all: 3 of 3 valid/m)
       assert.isFalse(yield* fs.exists(`${out}/passed`))
 
-      const flags = ["--workload", "echo", "--time-limit", "1", "--out", out]
-      const failed = yield* run(["test", "3a", "--seeds", "4..5", ...flags])
+      const flags = ["--abort-rate", "1", "--availability", "total", "--time-limit", "1", "--out", out]
+      const failed = yield* run(["test", "6a", "--seeds", "4..5", ...flags])
       assert.deepStrictEqual([failed.code, failed.stderr], [1, ""])
       assert.match(failed.stdout, /^in all: 0 of 2 valid, 2 not valid/m)
       for (const seed of [4, 5]) {
-        assert.include(failed.stdout, ["test 3a", ...flags, "--seed", seed].join(" "))
+        assert.include(failed.stdout, ["test 6a", ...flags, "--seed", seed].join(" "))
       }
-      const names = yield* fs.readDirectory(`${out}/echo`)
+      const names = yield* fs.readDirectory(`${out}/txn-rw-register`)
       assert.strictEqual(names.filter((name) => /-seed-[45]$/.test(name)).length, 2)
     })
   )

@@ -90,8 +90,8 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers test", (it) =>
       const log = yield* (yield* FileSystem.FileSystem).readFileString(`${out}/latest/node-logs/n0.log`)
       assert.lengthOf(log.match(/tokio/g)!, 30)
       const checked = yield* invoke(["check", `${out}/latest`])
-      assert.strictEqual(checked.code, 1)
-      assert.include(checked.stdout, "node-failed: n0 exited with code 101")
+      assert.strictEqual(checked.code, 2)
+      assert.include(checked.stderr, "node-failed: n0 exited with code 101")
     })
   )
 
