@@ -1,5 +1,6 @@
 /** The short delays of processes under Maelstrom, for simulated programs. Without them, races would stay hidden. */
 import type { Message } from "../../src/protocol/Message.ts"
+import { murmurMix } from "../../src/services/shared/hash.ts"
 import { isClient } from "../record/isClient.ts"
 import type { NetworkOptions } from "../world/network/Network.ts"
 import * as Seeds from "../world/time/Seeds.ts"
@@ -60,10 +61,6 @@ const byTime = (source: Seeds.Source, nowNanos: () => number): (() => number) =>
   const [salt, laterSalt] = [source.nextIntUnsafe(), source.later?.random.nextIntUnsafe()]
   return () => {
     const isLater = (source.later?.inNanos() ?? 1) <= 0
-    // The finaliser of MurmurHash3.
-    let hash = Math.round(nowNanos() / 1000) ^ (isLater ? laterSalt! : salt)
-    hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
-    hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
-    return ((hash ^ (hash >>> 16)) >>> 0) / 2 ** 32
+    return murmurMix(Math.round(nowNanos() / 1000) ^ (isLater ? laterSalt! : salt)) / 2 ** 32
   }
 }

@@ -86,15 +86,13 @@ describe("the API reference", () => {
       })
     )
 
-    it.effect("lists each export with a summary, unless the export is deprecated", () =>
+    it.effect("lists each export with a summary", () =>
       Pages.useSync((pages) => {
         const row = /<dt class="tsd-member-summary[^>]*>(.*?)<\/dt><dd[^>]*>(.*?)<\/dd>/gs
         const rows = Object.entries(pages).flatMap(([path, page]) =>
           Array.from(page.matchAll(row), ([, name, summary]) => ({ path, name: name!, summary: textOf(summary!) }))
         )
-        const bare = rows
-          .filter(({ name, summary }) => summary === "" && !name.includes('class="deprecated"'))
-          .map(({ name, path }) => `${textOf(name)} in ${path}`)
+        const bare = rows.filter(({ summary }) => summary === "").map(({ name, path }) => `${textOf(name)} in ${path}`)
         assert.isNotEmpty(rows)
         assert.deepStrictEqual(bare, [])
       })

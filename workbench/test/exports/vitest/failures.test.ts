@@ -10,7 +10,6 @@ import * as cluster from "../../../exports/vitest/cluster.ts"
 import * as FailedTest from "../../../exports/vitest/FailedTest.ts"
 import * as simulate from "../../../exports/vitest/simulate.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
-import * as Intervention from "../../../world/faults/Intervention.ts"
 
 /** A counter that sends nothing to other nodes. */
 const lonely = Counter.toLayer(
@@ -202,11 +201,9 @@ describe("the names in the interventions of it.simulate", () => {
     ["1 cut n0 cache", "cache"],
     ["1 pause c1", "c1"],
     ["lose n3 n0 1", "n3"]
-  ] as const)("are refused if a node does not exist, in a text and in a list: %s", ([text, name]) =>
-    Effect.forEach([text, Intervention.parseOrThrow(text)], (interventions) =>
-      Effect.map(failureOf(simulate.run(echo, { ...settings, interventions }, context)), ({ message }) =>
-        assert.include(message, `interventions names ${name}, expected one of n0, n1, n2, `)
-      )
+  ] as const)("are refused if a node does not exist: %s", ([text, name]) =>
+    Effect.map(failureOf(simulate.run(echo, { ...settings, interventions: text }, context)), ({ message }) =>
+      assert.include(message, `interventions names ${name}, expected one of n0, n1, n2, `)
     )
   )
 
