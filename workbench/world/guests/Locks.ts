@@ -52,6 +52,10 @@ export const make = (pid: number) => {
     const { ifAvailable = false, mode = "exclusive", signal, steal = false } = options ?? {}
     const name = String(given)
     signal?.throwIfAborted()
+    const isContradictory = steal ? ifAvailable || mode === "shared" || signal : ifAvailable && signal
+    if (isContradictory || name.startsWith("-")) {
+      throw new DOMException("A lock cannot have this name or these options", "NotSupportedError")
+    }
     const { held, pending } = queueOf(name)
     if (ifAvailable && (pending.size > 0 || !isCompatible(mode, held))) {
       return Promise.resolve(null).then(work)
@@ -63,8 +67,12 @@ export const make = (pid: number) => {
         grant(name)
       }
     }
+    const unlessAborted = (lock: Lock): unknown => {
+      signal?.throwIfAborted()
+      return work(lock)
+    }
     const begin = (): void =>
-      void Promise.resolve({ name, mode }).then(work).then(leave(held, resolve), leave(held, reject))
+      void Promise.resolve({ name, mode }).then(unlessAborted).then(leave(held, resolve), leave(held, reject))
     const own: Request = { name, mode, begin, reject }
     signal?.addEventListener("abort", () => leave(pending, reject)(signal.reason), { once: true })
     if (steal) {

@@ -59,7 +59,6 @@ export const make = (loop: EventLoop) => {
     awaited,
     awaitedPromise,
     awaitedStream,
-    blobs: { Blob: blobOf(Blob), File: blobOf(File) },
     webStreams: {
       CompressionStream: webStreamOf(CompressionStream, 0),
       DecompressionStream: webStreamOf(DecompressionStream, 1)
@@ -67,22 +66,22 @@ export const make = (loop: EventLoop) => {
   }
 }
 
-/** Node's own stream of a blob waits for a real `setImmediate` after each chunk, so its instances get another one. */
-const blobOf = (real: Function): Function =>
-  new Proxy(real, {
-    construct: (_, args, target) => {
-      const blob: Blob = Reflect.construct(real, args, target)
-      const start = async (controller: ReadableByteStreamController): Promise<void> => {
-        if (blob.size > 0) {
-          controller.enqueue(await Blob.prototype.bytes.call(blob))
-        }
-        controller.close()
+/**
+ * Node's own stream of a blob waits for a real `setImmediate` after each chunk. Many of Node's functions return blobs, so
+ * this changes their class: while a guest is running, a blob's stream has one chunk, and needs only promises.
+ */
+export const hurryBlobs = (isGuest: () => boolean): void => {
+  const { bytes, stream } = Blob.prototype
+  Blob.prototype.stream = function (this: Blob) {
+    const start = async (controller: ReadableByteStreamController): Promise<void> => {
+      if (this.size > 0) {
+        controller.enqueue(await bytes.call(this))
       }
-      const value = (): ReadableStream => new ReadableStream({ type: "bytes", start })
-      const isOverridden = blob.stream !== Blob.prototype.stream
-      return isOverridden ? blob : Object.defineProperty(blob, "stream", { value, writable: true, configurable: true })
+      controller.close()
     }
-  })
+    return isGuest() ? new ReadableStream({ type: "bytes", start }) : stream.call(this)
+  }
+}
 
 const formats: Readonly<Record<string, readonly [compress: () => Transform, decompress: () => Transform]>> = {
   brotli: [Zlib.createBrotliCompress, Zlib.createBrotliDecompress],

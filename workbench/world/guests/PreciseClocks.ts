@@ -2,9 +2,9 @@
  * The precise clocks of a guest in JavaScript, such as `performance.now`.
  *
  * On a real machine, more than d has passed after a timer of d. But a simulated timer must not be late, or a reply
- * would beat a timeout that is as long as its round trip. So the clocks gain instead, and keep their gains, as in
- * `WasiClocks.ofGo`. All nodes of a run gain together, as processes on one machine share its clock. They gain only as
- * much as they must, since they drift away from `Date.now` by that much.
+ * would beat a timeout that is as long as its round trip. So the machine's clocks gain instead, and keep their gains.
+ * All nodes of a run gain together, as processes on one machine share its clock. They gain only as much as they must,
+ * since a timer seems to be late by that much.
  */
 import { type Machine, ticking, tickNanos } from "./Guest.ts"
 
@@ -21,21 +21,21 @@ export interface PreciseClocks extends Pick<Machine, "monotonicNanos" | "wallNan
 
 export const make = (machine: Machine): PreciseClocks => {
   const { gain } = machine
-  /** The furthest that a reading has been ahead of the machine's clock, up to the end of a turn. */
+  /** The furthest that a reading has been ahead of a clock without gains, up to the end of a turn. */
   let turn: { leadNanos?: bigint | undefined } = {}
 
   const clockOf = (read: () => bigint): (() => bigint) => {
     let now = 0n
-    const tick = ticking(() => now + gain.nanos)
+    const tick = ticking(() => now)
     return () => {
       now = read()
       const shown = tick()
-      turn.leadNanos = max(shown - now, turn.leadNanos ?? 0n)
+      turn.leadNanos = max(shown - now + gain.nanos, turn.leadNanos ?? 0n)
       return shown
     }
   }
   return {
-    origin: { monotonicNanos: machine.monotonicNanos() + gain.nanos, wallNanos: machine.wallNanos() + gain.nanos },
+    origin: { monotonicNanos: machine.monotonicNanos(), wallNanos: machine.wallNanos() },
     monotonicNanos: clockOf(machine.monotonicNanos),
     wallNanos: clockOf(machine.wallNanos),
     beginTurn: () => void (turn = { leadNanos: turn.leadNanos }),

@@ -20,9 +20,9 @@ export const make = (machine: Machine) => {
     call,
     all,
 
-    /** The refused forms of some members of a module, if this version of Node has them. */
-    some: (real: Exports, prefix: string, names: ReadonlyArray<string>, instead: string): Exports =>
-      Object.fromEntries(names.filter((name) => name in real).map((name) => [name, call(`${prefix}${name}`, instead)])),
+    /** The refused forms of some members of a module. */
+    some: (prefix: string, names: ReadonlyArray<string>, instead: string): Exports =>
+      Object.fromEntries(names.map((name) => [name, call(`${prefix}${name}`, instead)])),
 
     /** Refuses a whole module. */
     module: (name: string, real: Exports): Exports => {

@@ -1,5 +1,5 @@
 import { afterAll, assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Clock, Duration, Effect } from "effect"
 import { Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as Simulation from "../../../run/Simulation.ts"
 import * as BrowserScript from "../../../world/guests/BrowserScript.ts"
@@ -47,25 +47,28 @@ describe.each(hosts)("the precise clock on $host", ({ programOf }) => {
     })
   )
 
-  it.effect("makes no timer late, and gains no more for many timers side by side than for one", () =>
-    Effect.gen(function* () {
-      const [exact, precise] = yield* evaluate(`
-        const [date, began] = [Date.now(), read(1)]
-        await Promise.all(Array.from({ length: 10 }, async (_, index) => {
-          await sleep(index + 1)
-          for (let i = 0; i < 1000; i++) await (read(1), sleep(10))
-        }))
-        return [Date.now() - date, read(1) - began]`)
-      assert.strictEqual(exact, 10_010)
-      assert.closeTo(precise - exact, 1, 0.1)
-    })
-  )
+  it.effect("makes no timer late, and gains no more for many timers side by side than for one", () => {
+    const timers = `(async (began) => {
+      await Promise.all(Array.from({ length: 10 }, async (_, index) => {
+        await sleep(index + 1)
+        for (let i = 0; i < 1000; i++) await (read(1), sleep(10))
+      }))
+      return read(1) - began
+    })(read(1))`
+    return Simulation.run(programOf(nodeOf(timers, tools)), { size: 1 }, ({ nodes: [node] }) =>
+      Effect.gen(function* () {
+        const [time, { echo }] = yield* Effect.timed(node.connect("1 minute").call(Echo.echo, { echo: 0 }))
+        assert.strictEqual(Math.floor(Duration.toMillis(time)), 10_010)
+        assert.closeTo((echo as number) - 10_010, 1, 0.1)
+      })
+    )
+  })
 
-  /** A node tells how far its precise clock is ahead of `Date.now`. If it is sent `true`, it begins to read it often. */
+  /** A node tells the readings of its clocks. If it is sent `true`, it begins to read the precise clock often. */
   const leading = (timer: string) =>
     programOf(
       nodeOf(
-        `(echo && scan(), [performance.timeOrigin + read(1) - Date.now(), read(1)])`,
+        `(echo && scan(), [performance.timeOrigin + read(1), Date.now(), read(1)])`,
         `${tools} const scan = async () => { ${timer} }`
       )
     )
@@ -74,11 +77,15 @@ describe.each(hosts)("the precise clock on $host", ({ programOf }) => {
     "setInterval(() => read(300), 10)",
     "for (;;) await (read(40), sleep(1))",
     "setInterval(() => { for (const began = read(1); read(1) - began < 2; ); }, 20)"
-  ])("agrees on all nodes, also after a restart, however often one of them reads it: %s", (timer) =>
+  ])("agrees with Date.now on all nodes, also after a restart, however often one of them reads it: %s", (timer) =>
     Simulation.run(leading(timer), { size: 2 }, ({ nodes: [reader, other] }) =>
       Effect.gen(function* () {
-        const ask = (node: typeof reader, echo = false) =>
-          Effect.map(node.connect("1 minute").call(Echo.echo, { echo }), ({ echo }) => echo as ReadonlyArray<number>)
+        const ask = Effect.fnUntraced(function* (node: typeof reader, reads = false) {
+          const { echo } = yield* node.connect("1 minute").call(Echo.echo, { echo: reads })
+          const [precise, date, sinceStart] = echo as ReadonlyArray<number>
+          assert.closeTo(precise, date, 3)
+          return [precise - (yield* Clock.currentTimeMillis), sinceStart]
+        })
         yield* ask(reader, true)
         yield* Effect.sleep("5 seconds")
         const [[ofReader], [ofOther]] = [yield* ask(reader), yield* ask(other)]
@@ -90,5 +97,22 @@ describe.each(hosts)("the precise clock on $host", ({ programOf }) => {
         assert.isBelow(sinceStart, 50)
       })
     )
+  )
+})
+
+it.effect("the times of files and of the machine gain with the precise clock", () => {
+  const clocks = `(async (fs, os) => {
+    const [began, uptime] = [read(1), os.uptime()]
+    for (let i = 0; i < 500; i++) await (read(300), sleep(10))
+    fs.writeFileSync("file", "text")
+    return [fs.statSync("file").mtimeMs - performance.timeOrigin, began + 1000 * (os.uptime() - uptime), read(1)]
+  })(...["fs", "os"].map((name) => process.getBuiltinModule(name)))`
+  return Simulation.run(hosts[0].programOf(nodeOf(clocks, tools)), { size: 1 }, ({ nodes: [node] }) =>
+    Effect.map(node.connect("1 minute").call(Echo.echo, { echo: 0 }), ({ echo }) => {
+      const [ofFile, ofMachine, precise] = echo as ReadonlyArray<number>
+      assert.isAbove(precise, 5100)
+      assert.closeTo(ofFile, precise, 3)
+      assert.closeTo(ofMachine, precise, 3)
+    })
   )
 })

@@ -70,6 +70,14 @@ describe("a node in JavaScript", () => {
     `new Response(new Blob(Array(100).fill("text"))).text()`,
     `Array.fromAsync(new (use("buffer").File)(Array(100).fill("text"), "name").stream())`,
     `Array.fromAsync(new Blob([]).stream())`,
+    ...[
+      `new Blob(Array(100).fill("text")).slice(1)`,
+      `await new Response("text").blob()`,
+      `structuredClone(new Blob(Array(100).fill("text")))`,
+      `(await new Response(((form) => (form.set("file", new Blob(["text"])), form))(new FormData())).formData()).get("file")`
+    ].map(
+      (blob) => `(async () => { for (let i = 0; i < 20; i++) await Array.fromAsync((${blob}).stream()); return 1 })()`
+    ),
     `new Response(${text}.pipeThrough(new CompressionStream("gzip")).pipeThrough(new DecompressionStream("gzip"))).text()`,
     `new Response(${text}.pipeThrough(new (use("stream/web").CompressionStream)("deflate"))).text()`,
     `WebAssembly.instantiate(Uint8Array.of(0, 97, 115, 109, 1, 0, 0, 0))`,
@@ -86,6 +94,27 @@ describe("a node in JavaScript", () => {
     `new Response(new (class extends Blob { bytes = 3 })(["own"]).stream()).text()`
   ])("can give a blob members of its own: %s", (expression) =>
     Effect.map(evaluate(expression), (value) => assert.strictEqual(value, "own"))
+  )
+
+  it.effect("has Node's own class of blobs, and leaves the streams of other code alone", () =>
+    Effect.gen(function* () {
+      assert.isTrue(yield* evaluate(`new Blob([]).constructor === Blob`))
+      assert.lengthOf(yield* Effect.promise(() => Array.fromAsync(new Blob(["one", "two"]).stream())), 2)
+    })
+  )
+
+  it.effect.each([
+    [Navigator.prototype, "navigator", "locks"],
+    [process.getBuiltinModule("worker_threads"), `use("worker_threads")`, "locks"],
+    [process.getBuiltinModule("perf_hooks"), `use("perf_hooks")`, "timerify"],
+    [globalThis, "globalThis", "URLPattern"]
+  ] as const)("lacks a member if its Node does: %#", ([owner, expression, name]) =>
+    Effect.gen(function* () {
+      const descriptor = Object.getOwnPropertyDescriptor(owner, name)!
+      yield* Effect.addFinalizer(() => Effect.sync(() => Object.defineProperty(owner, name, descriptor)))
+      Reflect.deleteProperty(owner, name)
+      assert.isFalse(yield* evaluate(`"${name}" in ${expression} || ${expression}.${name} !== undefined`))
+    })
   )
 
   it.effect.each([

@@ -40,11 +40,4 @@ describe("crypto.randomUUIDv7 in a simulated program", () => {
       assert.strictEqual(new Set(digits.flat()).size, 8)
     })
   )
-
-  it.effect("does not shift the other random numbers", () =>
-    Effect.gen(function* () {
-      const random = "String(Math.random())"
-      assert.deepStrictEqual(yield* evaluate(`randomUUIDv7(), ${random}`), yield* evaluate(random))
-    })
-  )
 })

@@ -8,6 +8,8 @@ let count = 0
 /** Ids that this node may give out, and the request for more. */
 const range = { next: 0, end: 0 }
 let refill
+let stamps = []
+const precise = () => performance.timeOrigin + performance.now()
 
 const designs = {
   "a timestamp oracle": async () => (await node.call("lin-tso", { type: "ts" }, 4000)).ts,
@@ -58,6 +60,28 @@ const designs = {
   },
 
   "lists as ids": () => [node.id, start, ++count],
+
+  // Renews many stamps of the precise clock, and trusts them only while they are near `Date.now`.
+  "stamps of two clocks": () => {
+    refill ??= setInterval(() => (stamps = Array.from({ length: 300 }, precise)), 10)
+    return stamps.some((stamp) => stamp > Date.now() + 50) ? "from the future" : designs["lists as ids"]()
+  },
+
+  // Withdraws a request for a lock at once, so its work never runs.
+  "a withdrawn request for a lock": async () => {
+    const controller = new AbortController()
+    const withdrawn = navigator.locks.request("count", { signal: controller.signal }, () => (count = 0))
+    controller.abort()
+    await withdrawn.catch(() => {})
+    return navigator.locks.request("count", designs["lists as ids"])
+  },
+
+  // Reading a blob takes far less time than the timeout.
+  "ids through the stream of a blob": () => {
+    const pass = async (text, times) =>
+      times === 0 ? text : pass(await new Response(new Blob(["#", text]).slice(1).stream()).text(), times - 1)
+    return Promise.race([pass(`${node.id}-${start}-${++count}`, 20), sleep(500).then(() => "too late")])
+  },
 
   // A token goes round. Its holder answers all waiting requests.
   "a token": () => new Promise((resolve) => waiting.push(resolve))
