@@ -1,6 +1,7 @@
 /** The figures of a run in plain words: "27.7 s until the slowest value was in every answer". */
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import { toNumber } from "../../data/JsonValue.ts"
+import type { Figure } from "../../plan/ReportTable.ts"
 import { isClient } from "../../record/isClient.ts"
 import { duration } from "./Numbers.ts"
 import { lost, type PageData } from "./PageData.ts"
@@ -20,19 +21,30 @@ export const make = (data: PageData): ReadonlyArray<KeyFigure> => {
   const requests = operations.outcome
   const { info: unanswered, ok = [] } = Object.groupBy(requests, (outcome) => outcome)
   const isPerfect = ok.length === requests.length
-  // A single node sends no messages to other nodes. Latencies leave out lost values, which never are in every answer.
-  const isMeaningful = (name: string) =>
-    name === "msgs/op" ? nodeCount > 1 : missing === 0 && summary.lostValues === undefined
+  const isMissing = missing > 0 || summary.lostValues !== undefined
   return [
     isComplete && { value: String(all), meaning: "values, and every node has them all" },
     missing > 0 && part(missing, all, "values are missing on at least one node"),
-    ...summary.figures.filter(({ name }) => name in meanings && isMeaningful(name)).map(measured),
+    ...meaningful(summary.figures, nodeCount, isMissing)
+      .filter(({ name }) => name in meanings)
+      .map(measured),
     losses.count > 0 && part(losses.count, losses.of, "messages between servers were lost"),
     isPerfect && ok.length > 0 && { value: "All", of: String(ok.length), meaning: "requests were answered" },
     !isPerfect && part(ok.length, requests.length, "requests succeeded"),
     unanswered !== undefined && { value: String(unanswered.length), meaning: "requests have an unknown outcome" }
   ].filter((figure) => figure !== false)
 }
+
+/**
+ * The figures that pages show for a run. A single node sends no messages to other nodes. Latencies leave out a value
+ * that `isMissing` on a node, because it never is in every answer.
+ */
+export const meaningful = (
+  figures: ReadonlyArray<Figure>,
+  nodeCount: number | null,
+  isMissing: boolean
+): ReadonlyArray<Figure> =>
+  figures.filter(({ unit }) => (unit === "messages" ? nodeCount !== 1 : unit !== "ms" || !isMissing))
 
 const part = (count: number, of: number, meaning: string): KeyFigure => ({
   value: String(count),
@@ -66,7 +78,7 @@ const meanings: { readonly [name: string]: string } = {
   "max ms": "until the slowest value was in every answer"
 }
 
-const measured = ({ limit, name, unit, value }: PageData["summary"]["figures"][number]): KeyFigure => {
+const measured = ({ limit, name, unit, value }: Figure): KeyFigure => {
   const inWords = (figure: number) => (unit === "ms" ? duration(figure) : String(Number(figure.toFixed(2))))
   return { value: inWords(value), ...(limit !== undefined && { of: `< ${inWords(limit)}` }), meaning: meanings[name]! }
 }

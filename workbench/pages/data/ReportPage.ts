@@ -22,8 +22,8 @@ export const summary = (
 ): PageData.Summary => {
   const { challenge, nodes, options, seed, smallest, strategy, traffic, workload } = report
   const { again } = surroundings
-  const plane = planeOf(report)
   const lostValues = lostValuesOf(report)
+  const plane = lostValues.length === 0 ? planeOf(report) : undefined
   // A run that fails needs no warning that it might have missed a limit too.
   const unchecked = report.valid ? OfficialLimits.remarksOnStored(TestReport.planOf(report)) : []
   const remarks = [...(report.remarks ?? []), ...unchecked.map((remark) => `Note: ${remark}.`)]
@@ -56,7 +56,9 @@ export const summary = (
 const ofSmallest = new RegExp(`/${TestReport.smallestFolder}'?$`)
 
 /** Only the checker of sets lists its lost values. */
-const lostValuesOf = ({ results: { workload } }: TestReport.TestReport): ReadonlyArray<string | number> =>
+export const lostValuesOf = ({
+  results: { workload }
+}: Pick<TestReport.TestReport, "results">): ReadonlyArray<string | number> =>
   Predicate.hasProperty(workload, "lost") && Array.isArray(workload.lost)
     ? workload.lost.filter((value) => Predicate.isNumber(value) || Predicate.isString(value))
     : []

@@ -44,6 +44,8 @@ export interface WithProgram {
 /** A stored run with all facts that the comparison of two runs needs. */
 export interface Details extends ListedRun, WithProgram {
   readonly title: string
+  /** Where the nodes ran; null if that was not stored. */
+  readonly host: "simulation" | "processes" | "cluster" | null
   /** The findings of a strict check, one sentence each. */
   readonly problems: ReadonlyArray<{ readonly name: string; readonly message: string }>
   /** The arguments of `glomers test` that repeat the run, without its program; null if they were not stored. */
@@ -62,7 +64,7 @@ export interface LiveTest {
   readonly id: number
   readonly title: string
   readonly command: string
-  /** Names the limits that the test does not check. */
+  /** Names the limits that the test does not check, and the changes since the run that it repeats. */
   readonly remarks: ReadonlyArray<string>
   readonly state: "waiting" | "running" | "ended" | "cancelled" | "failed"
   readonly progress: Progress

@@ -37,8 +37,10 @@ export const interpret = Effect.fnUntraced(function* (
     }
   }
   if (operands.length > 1) {
-    const hint = Option.isSome(bin) ? "; put the arguments of the program after --" : ""
-    return yield* cannotRun(`expected one challenge, got: ${operands.join(", ")}${hint}`)
+    const hint = Option.isSome(bin)
+      ? "put the arguments of the program after --"
+      : `no flag takes the word ${operands[1]}`
+    return yield* cannotRun(`expected one challenge, got: ${operands.join(", ")}; ${hint}`)
   }
   return { challenge: operands[0], programArguments: trailing }
 })

@@ -15,9 +15,7 @@ const planFor = (line: string) => Effect.flatMap(parseScenario(split(line)), (sc
 layer(NodeServices.layer, { excludeTestServices: true })("the arguments of a form", (it) => {
   it.effect("may be any that glomers test accepts for one run", () =>
     Effect.gen(function* () {
-      const plan = yield* planFor(
-        "1 -w echo --strict --no-strict --rate 5 --rate=7 --json --out elsewhere --log-stderr --no-shrink --no-ssh"
-      )
+      const plan = yield* planFor("1 -w echo --strict --no-strict --rate 5 --rate=7 --no-shrink")
       assert.deepInclude(plan, { workload: "echo", strict: false })
       assert.strictEqual(plan.options.rate, 7)
     })
@@ -86,7 +84,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the arguments of a for
     "--loss -1",
     "--nemesis",
     "--nemesis --strict",
-    "--out --strict",
+    "--seed --strict",
     "--nemesis partition crash",
     "--strict yes",
     "--no-strict 0",

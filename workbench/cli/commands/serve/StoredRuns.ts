@@ -6,6 +6,7 @@ import { Cache, Duration, Effect, Exit, FileSystem, Option, Order, Path, Schema,
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import { challenges } from "../../../../src/challenges/registry.ts"
 import { entryOf, toArguments } from "../../../plan/Scenario.ts"
+import * as KeyFigures from "../../../pages/data/KeyFigures.ts"
 import * as ReportPage from "../../../pages/data/ReportPage.ts"
 import type { Choices, Details, ListedRun, Runs } from "../../../pages/data/ServerApi.ts"
 import * as Nemesis from "../../../world/faults/Nemesis.ts"
@@ -114,11 +115,12 @@ export const read = Effect.fnUntraced(function* (
     if (measured && TestReport.isUnjudged(measured.results)) {
       return named
     }
+    const found = [...new Set([...anomalies, ...warnings].map(({ name }) => name))]
     return {
       ...named,
-      found: [...new Set([...anomalies, ...warnings].map(({ name }) => name))],
+      found,
       verdict: measured ? TestReport.verdict({ ...own.value, ...measured }) : valid ? "valid" : "invalid",
-      figures: measured ? figures(measured) : []
+      figures: measured ? figures(measured, { ...named, found }) : []
     }
   }
   const names = yield* Effect.orElseSucceed(fileSystem.readDirectory(folder), () => [])
@@ -140,12 +142,18 @@ export const read = Effect.fnUntraced(function* (
   return {
     ...ofMaelstrom,
     verdict: TestReport.verdict({ limits, results, valid }),
-    figures: figures({ workload, results, limits })
+    figures: figures({ workload, results, limits }, ofMaelstrom)
   }
 })
 
-const figures = (report: Parameters<typeof ReportTable.figures>[0]) =>
-  ReportTable.figures(report).map(({ name, text }) => ({ name, text }))
+/** The figures that the report of a run shows too. */
+const figures = (report: Parameters<typeof ReportTable.figures>[0], { found, nodeCount }: ListedRun) => {
+  const isMissing = ReportPage.lostValuesOf(report).length > 0 || found.some((name) => ofMissingValues.has(name))
+  return KeyFigures.meaningful(ReportTable.figures(report), nodeCount, isMissing).map(Struct.pick(["name", "text"]))
+}
+
+/** The findings about a value that a node lacks, although the last read of all has it. */
+const ofMissingValues: ReadonlySet<string> = new Set(["forgotten", "final-reads-disagree"])
 
 /** The names of anomalies. Reports that name no format may have them under other keys. */
 const Found = Schema.optionalKey(
@@ -202,6 +210,7 @@ const details = Effect.fn("StoredRuns.details")(function* (root: string, folder:
   return {
     ...run,
     title: Option.match(report, { onNone: () => run.workload ?? run.path, onSome: ReportTable.title }),
+    host: Option.match(plan, { onNone: () => null, onSome: ({ nodes }) => hosts[nodes.kind] }),
     problems: Option.match(report, {
       onNone: () => [],
       onSome: ({ anomalies, warnings }) =>
@@ -216,6 +225,8 @@ const details = Effect.fn("StoredRuns.details")(function* (root: string, folder:
     files: yield* RunPage.names(folder)
   } satisfies Details
 })
+
+const hosts = { layer: "simulation", guest: "simulation", process: "processes", cluster: "cluster" } as const
 
 /** The report of a run; undefined for runs of Maelstrom, or of a newer release. */
 export const reportIn = (folder: string) =>

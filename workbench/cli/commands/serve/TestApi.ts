@@ -11,6 +11,7 @@ import * as TestRequest from "../../../plan/TestRequest.ts"
 import * as SweepRecord from "../../../stored-runs/SweepRecord.ts"
 import * as ProgramFlags from "../../command-flags/ProgramFlags.ts"
 import { maxBodySize } from "../../http/Listener.ts"
+import { sinceThen } from "../../testing/replayRun.ts"
 import { Refusal, Store } from "./Store.ts"
 import { reportIn } from "./StoredRuns.ts"
 import * as TestQueue from "./TestQueue.ts"
@@ -27,14 +28,9 @@ export const layer = (isLocal: boolean) =>
 
       const add = Effect.gen(function* () {
         const { arguments: words, programOf } = yield* HttpServerRequest.schemaBodyJson(NewTest)
-        if (programOf !== undefined && !isLocal) {
-          return yield* new Refusal({
-            status: 403,
-            text: "Programs can be started only if the server is not reachable from other machines."
-          })
-        }
-        const program = programOf === undefined ? undefined : yield* programIn(yield* locate(programOf), programOf)
-        return HttpServerResponse.jsonUnsafe(yield* Effect.forEach(yield* ordersOf(words, program), queue.add))
+        const { changes = [], program } =
+          programOf === undefined ? {} : yield* repeated(yield* locate(programOf), programOf, isLocal)
+        return HttpServerResponse.jsonUnsafe(yield* Effect.forEach(yield* ordersOf(words, program, changes), queue.add))
       }).pipe(
         Effect.provideService(HttpIncomingMessage.MaxBodySize, maxBodySize),
         Effect.catchTag("CannotRun", ({ text }) => Refusal.invalid(text)),
@@ -61,18 +57,30 @@ export const layer = (isLocal: boolean) =>
 /** The arguments of `glomers test`. A request cannot name a program, but only the run or the sweep that tested one. */
 const NewTest = Schema.Struct({ arguments: Schema.Array(Schema.String), programOf: Schema.optionalKey(Schema.String) })
 
-/** The program that the run or the sweep in a folder has tested. */
-const programIn = Effect.fnUntraced(function* (folder: string, name: string) {
-  const sweep = yield* SweepRecord.load(folder)
-  const report = Option.isSome(sweep) ? undefined : yield* reportIn(folder)
-  const nodes = Option.isSome(sweep) ? sweep.value.plan.nodes : report && planOf(report)?.nodes
-  return nodes !== undefined && "bin" in nodes
-    ? yield* ProgramFlags.nodesOf(nodes.bin, nodes.args, nodes.kind === "guest")
-    : yield* Refusal.notFound(`program of ${name}`)
+/** The program that a run or a sweep has tested, unless its nodes were our own, and the changes since that test. */
+const repeated = Effect.fnUntraced(function* (folder: string, name: string, isLocal: boolean) {
+  const sweep = Option.getOrUndefined(yield* SweepRecord.load(folder))
+  const report = sweep ?? (yield* reportIn(folder))
+  const plan = report && ("plan" in report ? report.plan : planOf(report))
+  if (report === undefined || plan === undefined) {
+    return yield* Refusal.notFound(`program of ${name}`)
+  }
+  if ("bin" in plan.nodes && !isLocal) {
+    return yield* new Refusal({
+      status: 403,
+      text: "Programs can be started only if the server is not reachable from other machines."
+    })
+  }
+  const { changes, nodes } = yield* sinceThen({ file: name, plan, report })
+  return { changes, program: "bin" in nodes ? nodes : undefined }
 })
 
 /** The tests that the command line would run for these arguments, one for each challenge. */
-const ordersOf = Effect.fnUntraced(function* (words: ReadonlyArray<string>, program: ProgramNodes | undefined) {
+const ordersOf = Effect.fnUntraced(function* (
+  words: ReadonlyArray<string>,
+  program: ProgramNodes | undefined,
+  changes: ReadonlyArray<string>
+) {
   const { challenge, flags } = yield* parseScenario(words)
   const request = yield* requestOf({ challenge, flags }, program)
   // Unlike a shared link, a test without a seed takes the default of `glomers test`.
@@ -83,7 +91,7 @@ const ordersOf = Effect.fnUntraced(function* (words: ReadonlyArray<string>, prog
       plan,
       shrink: request.shrink && plan.nodes.kind !== "process",
       command: toCommand([...toArguments(scenario), ...ProgramFlags.wordsOf(plan.nodes)]),
-      remarks: OfficialLimits.remarks([plan], request)
+      remarks: [...changes.map((change) => `${change}: the run may differ`), ...OfficialLimits.remarks([plan], request)]
     }
   })
 })

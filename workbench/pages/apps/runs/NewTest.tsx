@@ -3,7 +3,7 @@ import { useSignal } from "@preact/signals"
 import { useEffect } from "preact/hooks"
 import { fromArguments, split, toCommand } from "../../../plan/Scenario.ts"
 import { quoted } from "../../../plan/Text.ts"
-import { ScenarioForm } from "../../views/ScenarioForm.tsx"
+import { type Refusal, ScenarioForm } from "../../views/ScenarioForm.tsx"
 import { Page, useLoaded } from "./Page.tsx"
 import * as Server from "./Server.ts"
 
@@ -19,6 +19,7 @@ interface Props {
 export const NewTestPage = (props: Props) => {
   const { found, problem } = useLoaded(() => load(props))
   const isSent = useSignal(false)
+  const refusal = useSignal<Refusal | undefined>(undefined)
   // The browser's Back may show the page as it was left.
   useEffect(() => addEventListener("pageshow", () => (isSent.value = false)), [])
   const source = props.from ?? props.sweep
@@ -33,12 +34,15 @@ export const NewTestPage = (props: Props) => {
       return
     }
     isSent.value = true
+    refusal.value = undefined
     try {
-      await Server.start(words, hasProgram(words) ? source : null)
+      // A strategy in place of a stored program repeats nothing.
+      const isRepeated = form!.program === undefined ? !form!.isUnknown : hasProgram(words)
+      await Server.start(words, isRepeated ? source : null)
       keepInAddress(words)
       location.assign("/")
     } catch (error) {
-      problem.value = (error as Error).message
+      refusal.value = { words, text: (error as Error).message }
       isSent.value = false
     }
   }
@@ -48,7 +52,14 @@ export const NewTestPage = (props: Props) => {
       {form?.isUnknown === true && <p>{source} does not say how it was run. Choose a test yourself.</p>}
       {form !== undefined && (
         <div class="card">
-          <ScenarioForm {...form} usualSeed="default" commandOf={commandOf} onSubmit={submit} />
+          <ScenarioForm
+            {...form}
+            programOf={() => form.program}
+            usualSeed="default"
+            commandOf={commandOf}
+            onSubmit={submit}
+            refusal={refusal.value}
+          />
         </div>
       )}
     </Page>

@@ -123,12 +123,13 @@ const Comparison = ({ runs }: { readonly runs: ReadonlyArray<Details> }) => {
 
 /** The settings and results of a run, in the order in which they are shown. */
 const factsOf = (details: Details): ReadonlyMap<string, string> => {
-  const { challenge, figures, nemesis, nodeCount, problems, program, seed, strategy, workload } = details
+  const { challenge, figures, host, nemesis, nodeCount, problems, program, seed, strategy, workload } = details
   const { flags } = fromArguments(details.arguments ?? [])
   return new Map(
     [
       ["challenge", challenge ?? workload],
       ["strategy", strategy ?? program],
+      ["host", host],
       ["seed", seed],
       ["nodes", nodeCount],
       ["faults", nemesis.join(", ") || (details.arguments === null ? null : "none")],

@@ -37,7 +37,9 @@ const problem = computed(() => testsProblem.value || runsProblem.value)
 const filter = signal(filterFrom(location.search))
 const query = computed(() => `${new URLSearchParams(Object.entries(filter.value).filter(([, text]) => text !== ""))}`)
 const shown = computed(() => (stored.value?.runs ?? []).filter((run) => matches(run, filter.value)))
-const chosen = signal<ReadonlyArray<string>>([])
+/** The runs that are ticked for a comparison. They are part of the address too, so that Back keeps them. */
+const chosen = signal<ReadonlyArray<string>>(new URLSearchParams(location.search).getAll("path"))
+const compared = computed(() => new URLSearchParams(chosen.value.map((path) => ["path", path])))
 const liveTests = signal<ReadonlyArray<LiveTest>>([])
 
 const loader =
@@ -66,7 +68,7 @@ const begin = () => {
   // The list is loaded now, when a test of a page has ended, and when the user returns from a terminal.
   computed(() => liveTests.value.flatMap((test) => (isGoing(test) ? [] : [test.id])).join()).subscribe(load)
   addEventListener("focus", load)
-  query.subscribe((text) => {
+  computed(() => [query.value, `${compared.value}`].filter(Boolean).join("&")).subscribe((text) => {
     const address = text === "" ? "/" : `/?${text}`
     history.replaceState(null, "", address)
     sessionStorage.setItem(listKey, address)
@@ -109,7 +111,6 @@ const Filters = ({ all }: { readonly all: ReadonlyArray<ListedRun> }) => {
     const { value } = event.currentTarget as HTMLInputElement | HTMLSelectElement
     filter.value = { ...filter.value, [name]: value }
   }
-  const compared = new URLSearchParams(chosen.value.map((path) => ["path", path]))
   return (
     <form class="filters" role="search" onSubmit={(event) => event.preventDefault()}>
       {fields.map((field) => (
@@ -139,10 +140,10 @@ const Filters = ({ all }: { readonly all: ReadonlyArray<ListedRun> }) => {
           Show all
         </button>
       )}
-      {compared.size === 1 && <p class="chosen-runs">Choose another run to compare it with.</p>}
-      {compared.size === 2 && (
+      {chosen.value.length === 1 && <p class="chosen-runs">Choose another run to compare it with.</p>}
+      {chosen.value.length === 2 && (
         <p class="chosen-runs">
-          <a class="button primary" href={`/compare?${compared}`}>
+          <a class="button primary" href={`/compare?${compared.value}`}>
             Compare the two
           </a>
         </p>
@@ -218,6 +219,7 @@ const columns: ReadonlyArray<Column<ListedRun>> = [
 
 const LiveTests = () => {
   const all = liveTests.value
+  const going = all.filter(isGoing)
   return all.length === 0 ? null : (
     <section class="card" aria-label="Tests started here">
       <ul class="live">
@@ -227,7 +229,9 @@ const LiveTests = () => {
       </ul>
       {all.length > 2 && (
         <div class="buttons">
-          <button onClick={() => all.forEach(stopTest)}>{all.some(isGoing) ? "Cancel all" : "Dismiss all"}</button>
+          <button onClick={() => (going.length > 0 ? going : all).forEach(stopTest)}>
+            {going.length > 0 ? "Cancel all" : "Dismiss all"}
+          </button>
         </div>
       )}
     </section>

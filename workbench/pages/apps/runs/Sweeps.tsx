@@ -41,7 +41,7 @@ const columnsOf = (sweeps: ReadonlyArray<Sweep>): ReadonlyArray<Column<Sweep>> =
       </>
     )
   },
-  { name: "Valid", class: "number", show: ({ runs, valid }) => percent(valid, runs) },
+  { name: "Valid", class: "number", show: ({ runs, valid }) => (runs === 0 ? "–" : percent(valid, runs)) },
   ...[...new Set(sweeps.flatMap(({ findings }) => findings.map(({ name }) => name)))].map((name) => ({
     name,
     class: "number",
@@ -84,12 +84,12 @@ const Whole = ({ sweep }: { readonly sweep: SweepDetails }) => {
       </p>
       <dl class="facts">
         <Fact name="Seeds" value={runs < seeds ? `${number(runs)} of ${number(seeds)}` : number(runs)} />
-        <Fact name="Valid" value={percent(valid, runs)} />
-        <Fact name="Not valid" value={number(runs - valid - unknown - unjudged)} />
+        {runs > 0 && <Fact name="Valid" value={percent(valid, runs)} />}
+        {runs > 0 && <Fact name="Not valid" value={number(runs - valid - unknown - unjudged)} />}
         {unknown > 0 && <Fact name="Unknown" value={number(unknown)} />}
         {unjudged > 0 && <Fact name="Could not run" value={number(unjudged)} />}
         <Fact name="Faults" value={faults.join(", ") || "none"} />
-        <Fact name="Took" value={`${number(Math.round(seconds))} s, ${number(Math.round(runs / seconds))} a second`} />
+        {seconds > 0 && <Fact name="Took" value={`${rounded(seconds)} s, ${rounded(runs / seconds)} a second`} />}
       </dl>
       {runs < seeds && (
         <p role="status">
@@ -116,6 +116,9 @@ const Whole = ({ sweep }: { readonly sweep: SweepDetails }) => {
     </>
   )
 }
+
+/** A figure with three digits, so that a slow sweep does not have the speed 0. */
+const rounded = (value: number): string => value.toLocaleString("en", { maximumSignificantDigits: 3 })
 
 const Fact = ({ name, value }: { readonly name: string; readonly value: string }) => (
   <div>

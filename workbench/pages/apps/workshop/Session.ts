@@ -211,8 +211,15 @@ export const choose = (draft?: string): void => {
   void showProgram()
 }
 
-/** Runs the program. A changed program gets the whole test: the few operations that broke the old one prove nothing. */
+/**
+ * Runs the program, with the test that the open form shows. A changed program gets the whole test: the few operations
+ * that broke the old one prove nothing.
+ */
 export const runProgram = (): void => {
+  const form = document.querySelector<HTMLFormElement>("#test[open] .is-changed")
+  if (form !== null) {
+    return form.requestSubmit()
+  }
   const isNew = last !== undefined && tested !== editor.text()
   void (isNew && "operations" in place.peek().flags ? change({}) : run())
 }

@@ -53,7 +53,7 @@ const App = () => {
               key={toLink(Session.scenario.value)}
               choices={Saved.choices}
               scenario={Session.scenario.value}
-              program={task && "your program"}
+              programOf={(challenge) => tasks[challenge] && "your program"}
               usualSeed="0"
               flagsOf={(challenge) => (Object.hasOwn(tasks, challenge) ? Saved.usualFlags(challenge) : {})}
               commandOf={commandFor}

@@ -210,7 +210,7 @@ describe.skipIf(browserPath === undefined)("the stage", () => {
         const { page } = yield* openSite("workshop.html#3c")
         yield* Effect.promise(() => page.getByText("How it is tested").click())
         yield* Effect.promise(() => page.getByLabel("Strategy").selectOption("simple"))
-        yield* Effect.promise(() => page.getByRole("spinbutton", { name: "Nodes" }).fill("9"))
+        yield* Effect.promise(() => page.getByRole("textbox", { name: "Nodes" }).fill("9"))
         yield* Effect.promise(() => page.getByLabel("crash", { exact: true }).check())
         yield* click(page, "Run it")
         assert.strictEqual(yield* verdict(page), "All nine know.")
