@@ -14,4 +14,4 @@ export const areDelaysRecorded = (options: TestOptions): boolean =>
   Duration.isLessThanOrEqualTo(Duration.sum(options.latency, options.jitter.mean), shortDelay)
 
 /** Clients wait at least a hundred times as long for a reply. */
-const shortDelay = Duration.millis(10)
+export const shortDelay = Duration.millis(10)

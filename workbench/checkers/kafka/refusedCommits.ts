@@ -1,7 +1,7 @@
 import { Predicate } from "effect"
 import { type ClientOperation, entries, type History } from "../../record/History.ts"
 import { callsWhere } from "../callsWhere.ts"
-import { errorText, promptNanos, refusedUnderLoad, startOf } from "../Composite.ts"
+import { errorText, promptNanos, refusedUnderLoad, startNanos } from "../Composite.ts"
 import { found } from "../findings/Finding.ts"
 import type { Anomaly } from "../Verdict.ts"
 
@@ -11,18 +11,22 @@ import type { Anomaly } from "../Verdict.ts"
  *
  * The protocol allows the refusal. So any fault excuses it, and more load than that of the official tests excuses a
  * temporary refusal. Maelstrom compares a poll only with an earlier one that succeeded, so a node may also refuse while
- * it starts. If messages may be late (`isPunctual` is false), only prompt refusals count.
+ * it starts. If messages may be late (`isPunctual` is false), only prompt refusals count, except for the `delayed` ones.
  */
-export const refusedCommits = (history: History, isPunctual: boolean): ReadonlyArray<Anomaly> => {
+export const refusedCommits = (
+  history: History,
+  isPunctual: boolean,
+  delayed: ReadonlySet<ClientOperation>
+): ReadonlyArray<Anomaly> => {
   const refused = callsWhere(history, ({ completion }) => completion !== undefined && isRefusedCommit(completion))
   if (refused.length === 0 || history.some(({ process }) => process === "nemesis")) {
     return []
   }
   const loaded = refusedUnderLoad(history, maxOfficialClients)
-  const isStarting = startOf(history, isPunctual)
   const [first, ...others] = refused.filter(
     ({ completion, invocation }) =>
-      !isStarting({ completion, invocation }) &&
+      invocation.time > startNanos &&
+      !delayed.has(completion!) &&
       !loaded.has(completion!) &&
       (isPunctual || completion!.time - invocation.time < promptNanos)
   )

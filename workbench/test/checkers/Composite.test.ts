@@ -4,7 +4,7 @@ import * as Composite from "../../checkers/Composite.ts"
 import { type Checker, defaultOptions, type Validity, worst } from "../../checkers/Verdict.ts"
 import * as Verdict from "../../checkers/Verdict.ts"
 import { check } from "../../workloads/Workloads.ts"
-import { ok, type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
+import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
 const saying =
   (validity: Validity): Checker =>
@@ -425,40 +425,6 @@ describe("Refusals after a wait", () => {
     assert.isFalse(isFound(1, false))
     assert.isTrue(isFound(0.002, false))
   })
-})
-
-/** Whether there is a warning about operations that take no time, each at its second. */
-const isWarned = (isPunctual: boolean, ...timed: ReadonlyArray<readonly [number, ReadonlyArray<TinyEntry>]>) => {
-  const entries = timed.flatMap(([seconds, pair]) =>
-    pair.map(([process, type, f, value, more]): TinyEntry => [
-      process,
-      type,
-      f,
-      value,
-      { ...more, time: seconds * 1e9 }
-    ])
-  )
-  return Composite.refusals(tinyHistory(...entries), false, isPunctual).length > 0
-}
-
-describe("Prompt refusals before a client's first success", () => {
-  it.each([1.1, 3, 4.9])("belong to the start if messages may be late: at %d s", (seconds) => {
-    assert.isFalse(isWarned(false, [seconds, refused], [5, answered]))
-    assert.isTrue(isWarned(true, [seconds, refused], [5, answered]))
-  })
-
-  it("are reported if that success takes more than five seconds, or never comes", () => {
-    assert.isTrue(isWarned(false, [2, refused], [5.001, answered]))
-    assert.isTrue(isWarned(false, [2, refused]))
-  })
-
-  it("are reported if only another client or another kind of operation succeeds", () => {
-    assert.isTrue(isWarned(false, [2, refused], [3, ok(1, "send", 2)]))
-    assert.isTrue(isWarned(false, [2, refused], [3, ok(0, "poll", 2)]))
-  })
-
-  it("do not excuse a refusal after that success", () =>
-    assert.isTrue(isWarned(false, [1.5, refused], [2, answered], [3, refused], [4, answered])))
 })
 
 const unknownOutcomes = (...entries: ReadonlyArray<TinyEntry>) =>

@@ -185,6 +185,24 @@ layer(NodeServices.layer, { excludeTestServices: true })(
       }).pipe(Effect.scoped)
     )
 
+    it.effect("give one verdict for a commit that is refused while the store is late", () =>
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const folder = yield* temporaryDirectory
+        const logs = `${import.meta.dirname}/../nodes/right/nodes/logs.mjs`
+        const late = `${folder}/late.mjs`
+        yield* fs.writeFileString(late, `process.argv[2] = "a breaker for a late store"\nawait import("${logs}")`)
+        const interventions = "delay n0 lin-kv write 12 800"
+        const flags = ["--rate", "30", "--time-limit", "4", "--interventions", interventions]
+        const settings = { workload: "kafka", nodeCount: 1, concurrency: 2, rate: 30, timeLimit: "4 seconds" } as const
+        yield* assertVerdict("valid", "5a", late, flags, { ...settings, interventions })
+        const stored = yield* withoutThreads(folder)(
+          invoke(["test", "5a", "--bin", late, "--simulated", ...flags, "--out", folder, "--json"])
+        )
+        assert.isAbove(parsed(stored.stdout)[0].results.stats["by-f"].poll["fail-count"], 0)
+      })
+    )
+
     it.effect("give one verdict for a run over a limit", () =>
       assertVerdict("over limit", "3e", programNamed("sends-twice"), ["--time-limit", "1.5", "--recovery", "2"], {
         workload: "broadcast",

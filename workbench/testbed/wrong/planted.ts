@@ -264,7 +264,8 @@ export const bugs: ReadonlyArray<Bug> = [
   },
   {
     bug: "refuses an addition while it writes another",
-    test: "4 --strict",
+    // With random priorities the store is late, which is a reason to refuse.
+    test: "4 --strict --search random",
     finds: "refused",
     plant: alter(Counter.add, (answer) => onlyOne(answer, busy))
   },

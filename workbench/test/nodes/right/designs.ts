@@ -82,6 +82,7 @@ export const designs: ReadonlyArray<Design> = [
   ...sets("batches for a store", lossy),
   log("one value in a store for each log", all),
   log("a store and one mutex", all),
+  log("a breaker for a late store", all),
   log("an owner for each log", lossy),
   log("a leader whose offsets have gaps", lossy),
   log("a leader that answers in batches", lossy),

@@ -1,5 +1,5 @@
 /** Logs by unusual designs, all of them right. */
-import { Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
+import { MaelstromError, Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
 import { change, queue, read, retry, sleep } from "./tools.mjs"
 
 const node = new Node()
@@ -54,6 +54,26 @@ const designs = {
   // Handles one request at a time, like a program with one mutex for everything.
   "a store and one mutex": () =>
     Object.fromEntries(Object.entries(stored).map(([name, run]) => [name, (...args) => inTurn(() => run(...args))])),
+
+  // Refuses commits while the store is late, and for a second afterwards.
+  "a breaker for a late store": () => {
+    let [askedAt, closesAt] = [Infinity, 0]
+    const isLate = () => Date.now() - askedAt > 50
+    const watch = async () => {
+      askedAt = Date.now()
+      await retry(() => node.call("lin-kv", { type: "write", key: "ping", value: 0 }))
+      ;[askedAt, closesAt] = [Infinity, isLate() ? Date.now() + 1000 : closesAt]
+      setTimeout(watch, 100)
+    }
+    setTimeout(watch, 200)
+    const commit = async (key, offset) => {
+      if (isLate() || Date.now() < closesAt) {
+        throw new MaelstromError(11, "the store is late")
+      }
+      return stored.commit(key, offset)
+    }
+    return { ...stored, commit }
+  },
 
   "an owner for each log": () => at(ownerOf, local(1)),
 
