@@ -256,7 +256,7 @@ export const continueOnThread = Effect.fnUntraced(function* ({
       // The exit that follows an error has code 1, which would mean an invalid run.
       worker.removeAllListeners("exit")
       resume(
-        isOutOfMemory(error)
+        isOutOfMemory(error as NodeJS.ErrnoException)
           ? Effect.fail(watched[0]! > 0 ? exhaustedHeap({ watched }) : Heap.ranOut)
           : Effect.die(error)
       )
@@ -324,7 +324,7 @@ const start = Effect.gen(function* () {
     const workerData = { watched: watched.buffer, seed, shrinking: port2 }
     const worker = startThread({ argv: ["thread"], workerData, transferList: [port2] })
     worker.on("error", (error) => {
-      ranOutOfMemory = isOutOfMemory(error)
+      ranOutOfMemory = isOutOfMemory(error as NodeJS.ErrnoException)
     })
     workers.push(worker)
     return worker
