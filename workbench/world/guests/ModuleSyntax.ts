@@ -46,6 +46,14 @@ const usesCommonJs = (tree: Acorn.Program): boolean => {
 export const nameOf = (node: Acorn.AnyNode | null | undefined): string | undefined =>
   node?.type === "Identifier" ? node.name : node?.type === "Literal" ? String(node.value) : undefined
 
+/** The text of a string that is written out. Undefined for any other node. */
+export const textOf = (node: Acorn.AnyNode | null | undefined): string | undefined =>
+  node?.type === "TemplateLiteral" && node.expressions.length === 0
+    ? node.quasis[0]!.value.raw
+    : node?.type === "Literal"
+      ? nameOf(node)
+      : undefined
+
 /** The file beside a module that an import names. */
 export const fileOf = (specifier: string): string => specifier.replace(/^\.\//, "")
 
@@ -85,7 +93,8 @@ export const declaredBy = (node: Acorn.AnyNode | null | undefined): ReadonlyArra
   }
 }
 
-const variablesIn = (pattern: Acorn.AnyNode | null): ReadonlyArray<string> => {
+/** The variables that a pattern declares or assigns. */
+export const variablesIn = (pattern: Acorn.AnyNode | null): ReadonlyArray<string> => {
   switch (pattern?.type) {
     case "Identifier":
       return [pattern.name]

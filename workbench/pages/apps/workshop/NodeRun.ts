@@ -8,6 +8,7 @@ import { makeWitness, Stopped, withPrinter } from "./Stopped.ts"
 import { ownLimitOf, tasks } from "./tasks.ts"
 import * as ReportPage from "../../data/ReportPage.ts"
 import * as RunData from "../../data/RunData.ts"
+import * as Finding from "../../../checkers/findings/Finding.ts"
 import * as Spread from "../../../explain/Spread.ts"
 import * as Conclusion from "../../data/Conclusion.ts"
 import { type CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
@@ -140,15 +141,18 @@ export const run = (scenario: Scenario, program?: Program, onProgress?: (progres
 export const smallest = (test: Test) =>
   planned(test, function* (plan) {
     const first = yield* execute(plan)
-    const found = yield* findSmallest(plan, reportOf(plan, first), first)
+    const whole = reportOf(plan, first)
+    const found = yield* findSmallest(plan, whole, first)
     if (found === undefined) {
       return undefined
     }
     const shrunk = { ...plan, options: found.options, limits: null }
     const record = yield* watched(shrunk, found.record)
-    // The smallest run may have further problems, which the verdict did not name.
+    // The smallest run may have further problems, which the verdict did not name. That verdict began with the root of
+    // its problems, such as a malformed reply.
     const { report } = reportOfSmallest(plan, { ...found, record })
-    const isNamed = ({ name }: { readonly name: string }) => name === found.said.name
+    const names = new Set([found.said.name, Finding.first(whole)?.name])
+    const isNamed = ({ name }: { readonly name: string }) => names.has(name)
     const told = { ...report, anomalies: report.anomalies.filter(isNamed), warnings: report.warnings.filter(isNamed) }
     return judgedOf(yield* scenarioOf(shrunk), shrunk, record, told)
   })

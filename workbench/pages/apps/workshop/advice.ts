@@ -1,15 +1,17 @@
 /**
  * Advice for the author of a program that failed: a frequent mistake of beginners in terms of JavaScript, or else a
- * question. The workbench's own messages are for authors in any language.
+ * question. The workbench's own messages are for authors in any language. A mistake is named only if the run or the
+ * program's syntax tree proves it.
  */
 import { Predicate } from "effect"
-import { decode } from "../../../data/Bodies.ts"
+import { decode, type ReportedError } from "../../../data/Bodies.ts"
 import type { Evidence } from "../../../explain/Evidence.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
 import { bodyLength } from "../../data/PageData.ts"
 import type { Failed, Judged } from "./Answer.ts"
 import { isHarmlessIn, withoutCaughtCalls } from "./callErrors.ts"
 import { errorsIn, lineIn } from "./errorsIn.ts"
+import * as Outline from "./Outline.ts"
 import { syntaxErrorIn } from "./syntaxErrorIn.ts"
 import { tasks } from "./tasks.ts"
 
@@ -36,7 +38,7 @@ export const whyStopped = (
   if (code === undefined) {
     return { text: inWords({ message: said }, node) }
   }
-  const slip = line === undefined ? exchange && slipInSetup(exchange, code) : slipInLine(line, at)
+  const slip = line === undefined ? exchange && slipInSetup(exchange, Outline.make(code)) : slipInLine(line, at)
   const error = slip === undefined && at === undefined ? errorOfFailed({ ...failed, problem }) : undefined
   const mistake = { message: slip ?? withError(said, error), line: at ?? error?.line }
   return { text: inWords(mistake, node), mistake }
@@ -55,6 +57,9 @@ const inWords = ({ line, message }: Mistake, node?: string): string => {
 /** Explains a line on stdout that is not a message, and that the program printed in its line `at`. */
 const slipInLine = (line: string, at: number | undefined): string | undefined => {
   const { body, dest, src } = fieldsIn(line)
+  if (src === undefined && dest !== undefined && body !== undefined) {
+    return "This line sends a message before the node has its name. Send it in a function that answers requests."
+  }
   if (src === undefined) {
     return at === undefined
       ? undefined
@@ -65,15 +70,17 @@ const slipInLine = (line: string, at: number | undefined): string | undefined =>
     : 'node.send takes the name of a node and an object with a type: node.send("n1", { type: "news", … })'
 }
 
-const slipInSetup = ([request, reply]: NonNullable<Failed["exchange"]>, code: string): string | undefined => {
+const slipInSetup = (
+  [request, reply]: NonNullable<Failed["exchange"]>,
+  outline: Outline.Outline
+): string | undefined => {
   const type = String(request?.["type"])
   if (reply === undefined) {
-    return type === "init" && !code.includes(".run()")
-      ? "node.run() is missing at the end, so no message arrives."
-      : undefined
+    return type === "init" && outline.lacksRun ? "node.run() is missing at the end, so no message arrives." : undefined
   }
-  if (reply["code"] === notSupported && handlerOf(code, type) === "") {
-    return noHandler(type)
+  const unheard = unsupportedIn(decode(reply).error)
+  if (unheard !== undefined) {
+    return noHandler(unheard)
   }
   return "0" in reply
     ? `The function for “${type}” returns a text or a list. With braces after =>, it returns nothing: { … }`
@@ -130,21 +137,16 @@ export const adviceOn = (id: string, run: Judged, code: string | undefined): str
   if (mistake !== undefined) {
     return inWords(mistake)
   }
-  const early = lineOf(code, readsNamesEarly)
-  if (early !== undefined) {
-    return `Line ${early} runs before the node has its name and knows the others. Read node.id and node.ids in a function that answers requests.`
-  }
+  const outline = Outline.make(code)
+  const early =
+    outline.earlyRead &&
+    `Line ${outline.earlyRead} runs before the node has its name and knows the others. Read node.id and node.ids in a function that answers requests.`
   return (
-    untypedIn(data) ?? unheardIn(data, code) ?? (problem && mistakes[problem.name]?.(problem, data, code)) ?? question
+    untypedIn(data) ??
+    unheardIn(data, outline) ??
+    (problem && (crashIn(problem) ?? mistakes[problem.name]?.(problem, data, outline))) ??
+    (early || question)
   )
-}
-
-/** Matches a top-level variable that reads the names of nodes and is not a function. */
-const readsNamesEarly = /^(const|let|var) [^=]+=(?!\s*(async\b|function\b|\(|\w+\s*=>)).*\bnode\.ids?\b/
-
-const lineOf = (code: string, pattern: RegExp): number | undefined => {
-  const index = code.split("\n").findIndex((line) => pattern.test(line))
-  return index < 0 ? undefined : index + 1
 }
 
 const noHandler = (type: string): string =>
@@ -179,54 +181,96 @@ const untypedIn = (data: Data): string | undefined => {
 }
 
 /** The type of a message for which the program has no handler: a refused request, or a message of another node. */
-const unheardIn = (data: Data, code: string): string | undefined => {
-  // A type in a variable cannot be read from the code.
-  const sent = /\.on\(\s*[^\s"'`]/.test(code) ? [] : newsIn(data)
-  const types = [...sent.map((text) => decode(fieldsIn(text))), ...unsupportedIn(data)]
-    .map(({ type }) => type)
-    .filter((type) => type !== "")
-  const unheard = types.find((type) => handlerOf(code, type) === "")
+const unheardIn = (data: Data, { handlers }: Outline.Outline): string | undefined => {
+  const refused = errorRepliesIn(data).flatMap(({ error }) => unsupportedIn(error) ?? [])
+  // A message without an id gets no reply, so only the syntax tree shows that it has no handler.
+  const sent = handlers === undefined ? [] : newsIn(data).map((text) => decode(fieldsIn(text)).type)
+  const unheard = [...refused, ...sent].find((type) => type !== "" && handlers?.has(type) !== true)
   return unheard && noHandler(unheard)
 }
 
-/** The bodies of the requests that a node refused as not supported. */
-const unsupportedIn = ({ messages: { body, dest, src }, nodeCount }: Data) => {
-  const bodies = body.map((text) => decode(fieldsIn(text)))
-  const refused = new Set(
-    bodies.flatMap(({ error, inReplyTo }, at) =>
-      error?.code === notSupported && src[at]! < nodeCount ? `${dest[at]} ${src[at]} ${inReplyTo}` : []
-    )
-  )
-  return bodies.filter(({ id }, at) => id !== undefined && refused.has(`${src[at]} ${dest[at]} ${id}`))
-}
+/** The type of request that the library has refused with this error, because it has no handler. */
+const unsupportedIn = (error: ReportedError | undefined): string | undefined =>
+  error?.code === notSupported ? /^(\S+) is not supported$/.exec(error.text)?.[1] : undefined
+
+/** The errors with which nodes and stores have answered, each with its receiver. */
+const errorRepliesIn = ({ messages: { body, dest }, parties }: Data) =>
+  body.flatMap((text, index) => {
+    const error = text.includes('"error"') ? decode(fieldsIn(text)).error : undefined
+    return error === undefined ? [] : { error, isToClient: parties[dest[index]!]!.startsWith("c") }
+  })
 
 /** Says that a transaction came back with too few steps, if the proof is about a single one. */
 const missingSteps = ({ messages }: Evidence): string | undefined => {
   const [asked, answered, ...others] = messages.flatMap(({ message: { body }, role }) =>
     role !== "context" && Array.isArray(body["txn"]) ? [body["txn"].length] : []
   )
-  return asked === answered || others.length > 0
+  return answered === undefined || asked === answered || others.length > 0
     ? undefined
     : `The answer has ${answered} of ${asked} steps. It needs all, in their order.`
 }
 
+/** Explains the error with which a node answered the request of a proof. */
+const refusalOf = ({ messages }: Evidence, data: Data): string | undefined => {
+  const answer = messages.find(({ message, role }) => role !== "context" && message.dest.startsWith("c"))?.message
+  const error = answer && decode(answer.body).error
+  if (error === undefined) {
+    return undefined
+  }
+  if (error.text === "") {
+    return 'Requests fail with an error that has no text. The code comes first: new MaelstromError(11, "busy")'
+  }
+  const request = messages.find(({ message }) => message.src === answer!.dest)?.message
+  // The library itself answers for anything else that a handler throws, and until `init` has arrived. A store's
+  // refusal of an unknown type says all by itself.
+  if (
+    request === undefined ||
+    error.code === crash ||
+    error.code === notSupported ||
+    error.text === "not initialised yet"
+  ) {
+    return `Requests fail with “${error.text}”.`
+  }
+  const wasReceived = errorRepliesIn(data).some((each) => !each.isToClient && each.error.text === error.text)
+  return wasReceived || isTimeout(error)
+    ? failedCall(error)
+    : `The function for “${decode(request.body).type}” refuses requests with the error “${error.text}”.`
+}
+
+const isTimeout = ({ code, text }: ReportedError): boolean => code === timeout && text.startsWith("no reply from ")
+
+const failedCall = ({ text }: ReportedError): string =>
+  `Requests fail with “${text}”: node.call throws this error. How could the function go on after it?`
+
+/** Explains the first timeout of a call that ended a function, and so reached a client. */
+const timeoutIn = (data: Data): string | undefined => {
+  const { error } = errorRepliesIn(data).find(({ error, isToClient }) => isToClient && isTimeout(error)) ?? {}
+  return error && failedCall(error)
+}
+
+/** Says that no answer arrived, if that is why every request failed, and no fault excuses it. */
+const silenceOf = (problem: Evidence): string | undefined =>
+  !Finding.isUntested(problem) && problem.operations.every(({ error }) => error === "net-timeout")
+    ? "The answers come too late, or never. Does a function wait for something that never happens, or for many answers one after the other?"
+    : undefined
+
 /** Finds the mistake behind a problem, by its name. */
-const mistakes: Record<string, (problem: Evidence, data: Data, code: string) => string | undefined> = {
-  "malformed-reply": (problem, _, code) => formOf(problem, code),
-  "never-succeeded": (_, data) =>
-    refusalIn(data) ??
-    "The answers come too late, or never. Does a function wait for something that never happens, or for many answers one after the other?",
-  refused: (_, data) => refusalIn(data),
-  lost: (_, data) => refusalIn(data, timeout),
+const mistakes: Record<string, (problem: Evidence, data: Data, outline: Outline.Outline) => string | undefined> = {
+  "malformed-reply": (problem, _, outline) => formOf(problem, outline),
+  "never-succeeded": (problem, data) => refusalOf(problem, data) ?? silenceOf(problem),
+  refused: refusalOf,
+  unavailable: refusalOf,
+  "wrong-echo": refusalOf,
+  lost: (_, data) => timeoutIn(data),
   phantom: ({ finding }) =>
-    finding?.value === null ? "The list has null in it: what the node adds to it is undefined." : undefined,
+    finding?.value === null ? "The list has null in it: JSON writes null for a value that is undefined." : undefined,
   internal: missingSteps,
   "changed-transaction": missingSteps,
   G1b: missingSteps
 }
 
 /** Explains an answer that is not an object, is empty, or contains a set. */
-const formOf = ({ messages }: Evidence, code: string): string | undefined => {
+const formOf = ({ messages }: Evidence, { handlers }: Outline.Outline): string | undefined => {
   const answer = messages.findLast(({ role }) => role === "wrong" || role === "reply")
   if (answer === undefined) {
     return undefined
@@ -234,45 +278,20 @@ const formOf = ({ messages }: Evidence, code: string): string | undefined => {
   const { fields, type } = decode(answer.message.body)
   const asked = type.replace(/_ok$/, "")
   if (Object.keys(fields).length === 0) {
-    const handler = handlerOf(code, asked)
-    if (hasOneParameter.test(handler)) {
+    const handler = handlers?.get(asked)
+    if (Outline.takesSenderForBody(handler)) {
       return `The answer to “${asked}” is empty: the function gets the sender first, and then the body: (src, body) => …`
     }
-    if (/return *\{ *\S|=> *\(\{ *\w/.test(handler)) {
-      return `The answer to “${asked}” is empty: what it returns is undefined. “What clients send” lists all fields.`
-    }
-    return `The function for “${asked}” returns no object. Is “return” missing? After =>, an object needs parentheses: ({ … }).`
+    return Outline.returnsNothing(handler)
+      ? `The function for “${asked}” returns no object. Is “return” missing? After =>, an object needs parentheses: ({ … }).`
+      : `The answer to “${asked}” is empty: what it returns is undefined, or has no field with a value. ${whereFields}`
   }
   if ("0" in fields) {
     return `The function for “${asked}” returns a text or a list. It has to return an object, as in “What clients send”.`
   }
-  return Object.entries(fields).some(([name, value]) => name === "messages" && JSON.stringify(value) === "{}")
+  return JSON.stringify(fields["messages"]) === "{}"
     ? "A Set arrives as {}, since JSON has no sets. [...set] makes a list of it."
-    : undefined
+    : whereFields
 }
 
-/** The call that registers the function for a type of request; empty if there is none. */
-const handlerOf = (code: string, type: string): string => {
-  const start = ["'", '"', "`"].map((quote) => code.indexOf(`on(${quote}${type}${quote}`)).find((index) => index >= 0)
-  return start === undefined ? "" : code.slice(start).split(/\n\w+\.(?:on|run)\(/)[0]!
-}
-
-const hasOneParameter = /^[^,]*, *(async *)?(function *\w* *)?(\w+|\((\w+|\{[^}]*\})\)) *(=>|\{)/
-
-/** The first error that a client received, or the first with the `wanted` code. */
-const refusalIn = (
-  { messages: { body, dest, src }, nodeCount, parties }: Data,
-  wanted?: number
-): string | undefined => {
-  const error = body
-    .filter((_, index) => src[index]! < nodeCount && parties[dest[index]!]!.startsWith("c"))
-    .flatMap((text) => decode(fieldsIn(text)).error ?? [])
-    .find(({ code, text }) => text !== "" && (wanted === undefined || code === wanted))
-  if (error === undefined) {
-    return undefined
-  }
-  // The library itself answers with these codes, for a missing handler and for anything else that a handler throws.
-  const isOwn = error.code === notSupported || error.code === crash
-  const question = isOwn ? "." : ": node.call throws this error. How could the function go on after it?"
-  return `Requests fail with “${error.text}”${question}`
-}
+const whereFields = "“What clients send” lists the fields of each answer."

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as NodeRun from "../../../../pages/apps/workshop/NodeRun.ts"
 import { adviceOn, errorOf, whyStopped } from "../../../../pages/apps/workshop/advice.ts"
-import { handlerWith, typoWithRetries } from "../../../support/pages/apps/workshop/mistakes.ts"
+import { handlerWith, nodeWith, typoWithRetries } from "../../../support/pages/apps/workshop/mistakes.ts"
 import { programOf } from "../../../support/pages/programs.ts"
 
 /** What the page says about a run that the program has stopped. */
@@ -11,10 +11,13 @@ const stoppedBy = (run, code) =>
 
 /** A short strict test of a node with these handlers. */
 const test = (challenge: string, handlers: string, faults = {}) => {
-  const code = `import { Node } from "./maelstrom.mjs"\n\nconst node = new Node()\n${handlers}\nnode.run()\n`
+  const code = `import { MaelstromError, Node } from "./maelstrom.mjs"\n\nconst node = new Node()\n${handlers}\nnode.run()\n`
   const flags = { strict: "true", "time-limit": "1", ...faults }
-  return { code, run: NodeRun.run({ challenge, flags }, programOf(code)) }
+  const [scenario, program] = [{ challenge, flags }, programOf(code)]
+  return { code, run: NodeRun.run(scenario, program), smallest: NodeRun.smallest({ scenario, program }) }
 }
+
+const refusing = '() => { throw new MaelstromError(11, "busy") }'
 
 /** Like `test`, for a whole program. */
 const testOf = (challenge, code) => NodeRun.run({ challenge, flags: { "time-limit": "3" } }, programOf(code))
@@ -225,6 +228,78 @@ node.on("txn", (src, { txn }) => {
     Effect.gen(function* () {
       const { code, run } = test(challenge, program)
       assert.match(adviceOn(challenge, yield* run, code), advice)
+    })
+  )
+
+  it.effect.each([
+    ["1", "echo", "() => ({})", /echo is missing/, /^The answer to “echo” is empty: what it returns is undefined/],
+    ["1", "echo", "(src, body) => ({ echo: body.ech })", /echo is missing/, /^The answer to “echo” is empty: what/],
+    ["1", "echo", "(src, body) => ({ text: body.echo })", /echo is missing/, /^“What clients send” lists the fields/],
+    ["1", "echo", "(\n  body\n) => {\n  return { echo: body.echo }\n}", /echo is missing/, /gets the sender first/],
+    ["1", "echo", "() => { [1].map(() => { return {} }) }", /echo is missing/, /returns no object/],
+    ["2", "generate", "(src) => ({ id: undefined })", /id is missing/, /^The answer to “generate” is empty: what/],
+    ["1", "echo", refusing, /^A request was refused\./, /^The function for “echo” refuses .* “busy”\.$/],
+    ["1", "echo", refusing.replace("11, ", ""), /No echo succeeded/, /^Requests fail with an error that has no text/],
+    ["2", "generate", refusing, /failed/, /^The function for “generate” refuses .* “busy”\.$/]
+  ])("is the same for the smallest run of challenge %s: %s, %j", ([challenge, type, handler, finding, advice]) =>
+    Effect.gen(function* () {
+      const { code, run, smallest } = test(challenge, `node.on("${type}", ${handler})`)
+      for (const judged of [yield* run, yield* smallest]) {
+        assert.match(`${judged.conclusion.headline[0].text} ${judged.conclusion.lead}`, finding)
+        assert.match(adviceOn(challenge, judged, code), advice)
+      }
+    })
+  )
+
+  /** A node that loses values, because it tells only one other node. */
+  const tellingOne = (names, others, news = 'node.on("news", (src, { message }) => void seen.push(message))') =>
+    `${names}${broadcast('if (to === "n0") node.send(to, { type: "news", message })').replace("node.ids", others)}\n${news}`
+
+  it.effect.each([
+    ...[
+      'node.on(\n  "news",\n  (src, { message }) => void seen.push(message)\n)',
+      "node\n  .on( `news`, (src, { message }) => void seen.push(message))",
+      'node["on"]("news", (src, { message }) => void seen.push(message))',
+      'const on = node.on.bind(node)\non("news", (src, { message }) => void seen.push(message))',
+      'const { on } = node\non.call(node, "news", (src, { message }) => void seen.push(message))',
+      'node.on("ne" + "ws", (src, { message }) => void seen.push(message))'
+    ].map((news) => tellingOne("", "node.ids", news)),
+    tellingOne("const others = { all: () => node.ids }", "others.all()"),
+    tellingOne("const others = { get all() { return node.ids } }", "others.all"),
+    tellingOne("const others = [() => node.ids]", "others[0]()"),
+    tellingOne("const Others = class { all = node.ids }", "new Others().all"),
+    tellingOne('const text = "node.id" // Not node.ids.', "node.ids"),
+    tellingOne('let others = node.ids\nnode.on("init", () => void (others = node.ids))', "others")
+  ])("names no mistake that the program lacks, however it is written: %j", (program) =>
+    Effect.gen(function* () {
+      const [plain, written] = [test("3b", tellingOne("", "node.ids")), test("3b", program)]
+      const advice = adviceOn("3b", yield* plain.run, plain.code)
+      assert.notMatch(advice, /no handler|runs before/)
+      assert.strictEqual(adviceOn("3b", yield* written.run, written.code), advice)
+    })
+  )
+
+  it.effect.each([
+    [tellingOne("const others =\n  node.ids", "others"), /^Line 5 runs before the node has its name/],
+    [tellingOne("const others = (node.ids ?? [])", "others"), /^Line 4 runs before the node has its name/],
+    [tellingOne("const { ids } = node", "ids"), /^Line 4 runs before the node has its name/],
+    [tellingOne("", "node.ids", '// node.on("news", () => {})'), /^Your program has no handler for “news”/]
+  ])("names a mistake, however it is written: %j", ([program, advice]) =>
+    Effect.gen(function* () {
+      const { code, run } = test("3b", program)
+      assert.match(adviceOn("3b", yield* run, code), advice)
+    })
+  )
+
+  it.effect.each([
+    ["// node.run()", /node\.run\(\) is missing/],
+    ["node.run", /node\.run\(\) is missing/],
+    ['node.on("init", () => new Promise(() => {}))\nnode.run( )', /^(?!.*is missing)/],
+    ['node.send("n1", { type: "hello" })\nnode.run()', /line 3: This line sends a message before the node has its name/]
+  ])("explains why a node did not answer init: %j", ([ending, said]) =>
+    Effect.gen(function* () {
+      const code = nodeWith(ending).replace(/node\.run\(\)$/, "")
+      assert.match((yield* stoppedBy(testOf("1", code), code)).text, said)
     })
   )
 
