@@ -22,7 +22,7 @@ export const parse = (source: string): Result.Result<Parsed, SyntaxProblem> => {
   const parseAs = (sourceType: "commonjs" | "module") =>
     Result.try({ try: () => Acorn.parse(source, { ...options, sourceType }), catch: (error) => error as SyntaxProblem })
   const script = parseAs("commonjs")
-  if (Result.isSuccess(script) && usesCommonJs(script.success)) {
+  if (Result.isSuccess(script) && (requiresIn(script.success).length > 0 || usesExports(script.success))) {
     return Result.succeed({ tree: script.success, isCommonJs: true })
   }
   return Result.mapBoth(parseAs("module"), {
@@ -32,10 +32,16 @@ export const parse = (source: string): Result.Result<Parsed, SyntaxProblem> => {
   })
 }
 
-const usesCommonJs = (tree: Acorn.Program): boolean => {
+/** The calls of `require`, unless the file declares a function of that name. */
+export const requiresIn = (tree: Acorn.Program): ReadonlyArray<Acorn.CallExpression> => {
+  const calls: Array<Acorn.CallExpression> = []
+  simple(tree, { CallExpression: (call) => void (nameOf(call.callee) === "require" && calls.push(call)) })
+  return tree.body.flatMap(declaredBy).includes("require") ? [] : calls
+}
+
+const usesExports = (tree: Acorn.Program): boolean => {
   let isUsed = false
   simple(tree, {
-    CallExpression: ({ callee }) => void (isUsed ||= nameOf(callee) === "require"),
     MemberExpression: ({ object, property }) =>
       void (isUsed ||= nameOf(object) === "exports" || (nameOf(object) === "module" && nameOf(property) === "exports"))
   })

@@ -1,12 +1,13 @@
 /** Rewrites a module as the body of a function, in which every statement stays in its line. */
 import type * as Acorn from "acorn"
-import { simple } from "acorn-walk"
+import { ancestor, simple } from "acorn-walk"
 import { MagicString } from "magic-string"
-import { bindingsOf, declaredBy, nameOf, replace } from "./ModuleSyntax.ts"
+import { bindingsOf, declaredBy, nameOf, type Parsed, replace, variablesIn } from "./ModuleSyntax.ts"
 
 /**
  * The body loads modules with `__require` and `__import`, exports to `__exports`, and has `import.meta` in `__meta`. It
- * passes each value that it throws, and the position of that statement, through `__throwing`.
+ * passes each value that it throws, and the position of that statement, through `__throwing`, and a function
+ * with each `typeof` of a variable through `__typeOf`.
  */
 export const asFunctionBody = (source: string, tree: Acorn.Program): string => {
   const text = new MagicString(source.replace(/^#!/, "//"))
@@ -14,6 +15,12 @@ export const asFunctionBody = (source: string, tree: Acorn.Program): string => {
   simple(tree, {
     ImportExpression: ({ start }) => void text.update(start, start + "import".length, "__import"),
     MetaProperty: (node) => (node.meta.name === "import" ? replace(text, node, "__meta") : undefined),
+    UnaryExpression: ({ argument, end, operator, start }) =>
+      void (
+        operator === "typeof" &&
+        argument.type === "Identifier" &&
+        text.prependRight(start, " __typeOf(() => ").appendLeft(end, ")")
+      ),
     ThrowStatement: ({ argument: { end, start }, loc }) =>
       void text
         .prependRight(start, " __throwing((")
@@ -21,6 +28,20 @@ export const asFunctionBody = (source: string, tree: Acorn.Program): string => {
   })
   return `${hoisted.join("")}${text.toString()}`
 }
+
+/** The variables that a file assigns outside strict mode, where an assignment creates a global if it has to. */
+export const createdBy = ({ isCommonJs, tree }: Parsed): ReadonlySet<string> => {
+  const names: Array<string> = []
+  const note = ({ left }: { readonly left: Acorn.AnyNode }, _: unknown, around: ReadonlyArray<Acorn.AnyNode>) =>
+    void (isCommonJs && !around.some(isStrict) && names.push(...variablesIn(left)))
+  ancestor(tree, { AssignmentExpression: note, ForInStatement: note, ForOfStatement: note })
+  return new Set(names)
+}
+
+const isStrict = (node: Acorn.AnyNode): boolean =>
+  node.type === "ClassBody" ||
+  ((node.type === "Program" || node.type === "BlockStatement") &&
+    node.body.some((statement) => "directive" in statement && statement.directive === "use strict"))
 
 /** Rewrites an import or an export. Returns the statements that have to run before all others. */
 const rewrite = (text: MagicString, node: Acorn.Program["body"][number], loader: string): ReadonlyArray<string> => {

@@ -45,12 +45,12 @@ export const program = (files: Readonly<Record<string, string>>, onSuspect: (sus
     }
   }
   const functions: Array<() => void> = []
-  Object.assign(globalThis, {
+  const counters = {
     __entering: (line: number) => counter(line, true),
     __calling: (line: number) => (functions[line] ??= counter(line, false))()
-  })
+  }
   const [main, source] = Object.entries(files)[0]!
-  const start = BrowserScript.program({ ...files, [main]: withCounters(source) })
+  const start = BrowserScript.program({ ...files, [main]: withCounters(source) }, counters)
   return (machine) =>
     start({
       ...machine,

@@ -132,8 +132,10 @@ export const make = ({ isIdle = false } = {}) => {
         // Our own nodes always terminate.
         watch = "program" in request && request.program === undefined ? 0 : window.setInterval(look, pause)
       } else {
-        isBusy = answer.kind === "judging"
+        isBusy = answer.kind === "judging" || answer.kind === "failed"
       }
+      // A program that was stopped may have changed the worker's classes for good.
+      void (answer.kind === "failed" && stop())
       onAnswer(answer)
     })
     void prepare().then((worker) => receive === asked && worker.postMessage(request))

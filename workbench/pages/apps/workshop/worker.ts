@@ -4,6 +4,7 @@ import { type Answer, type Judged, type Request, type Test } from "./Answer.ts"
 import { notStarted, type Progress } from "../../../run/TestProgram.ts"
 import { parseScenario } from "../../../plan/parseScenario.ts"
 import * as BrowserConsole from "../../../world/guests/BrowserConsole.ts"
+import * as BrowserScript from "../../../world/guests/BrowserScript.ts"
 import * as Stacks from "../../../world/guests/Stacks.ts"
 import * as NodeRun from "./NodeRun.ts"
 import { refusedLine } from "./Stopped.ts"
@@ -82,8 +83,11 @@ const failed = (problem: string, log: ReadonlyArray<string> = []) => ({ kind: "f
 const rejection = Effect.callback<Answer>((resume, signal) => {
   const onRejection = (event: PromiseRejectionEvent) => {
     event.preventDefault()
+    if (BrowserScript.takesRejection(event.reason)) {
+      return
+    }
     const log = Stacks.textOf(event.reason, BrowserConsole.describe).split("\n")
     resume(Effect.succeed(failed(`${log[0]}. Nothing catches this error. Is “await” missing?`, log)))
   }
-  globalThis.addEventListener("unhandledrejection", onRejection, { signal, once: true })
+  globalThis.addEventListener("unhandledrejection", onRejection, { signal })
 })

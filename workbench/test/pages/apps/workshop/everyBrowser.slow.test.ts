@@ -11,6 +11,7 @@ import {
   thrownValues,
   typoWithRetries
 } from "../../../support/pages/apps/workshop/mistakes.ts"
+import { partsOfNode } from "../../../support/pages/apps/workshop/partsOfNode.ts"
 import { inTerminal } from "../../../support/pages/apps/workshop/terminal.ts"
 import { browserPath, open as openInChromium } from "../../../support/pages/Browser.ts"
 import { firefox, webKit } from "../../../support/pages/OtherBrowsers.ts"
@@ -102,6 +103,21 @@ const mistakes = [
     nodeWith(`${echo}\nimport fs from "node:fs"`),
     /^On n0, line 4: .*node:fs/
   ],
+  [
+    "a part of Node that the program uses in a promise, and that browsers lack",
+    nodeWith(`${echo}\nsetTimeout(async () => void process.memoryUsage(), 100)`),
+    /^On n0, line 4: Error: process\.memoryUsage is not in the browser/
+  ],
+  [
+    "a listener for rejected promises, which browsers lack",
+    nodeWith(`${echo}\nprocess.on("unhandledRejection", () => {})\nsetTimeout(async () => bdy.echo, 100)`),
+    /The event unhandledRejection of process.* is not in the browser/
+  ],
+  [
+    "an empty answer",
+    nodeWith('node.on("echo", (src, body) => ({ echo: body.ech }))'),
+    /echo is missing[^]*The answer to “echo” is empty/
+  ],
   ...syntaxErrors,
   ...endlessLoops,
   ...thrownValues
@@ -117,6 +133,25 @@ for (const { isMissing, name, open } of [chromium, firefox, webKit]) {
 
       it.effect.each(mistakes)("explains %s", ([, program, advice]) =>
         Effect.map(run("1", program), (reason) => assert.match(reason, advice))
+      )
+
+      it.effect.each(partsOfNode.filter(({ name }) => /global|typeof|btoa|uncaught/.test(name)))(
+        "has the verdict of the command line for $name",
+        ({ challenge, code, lacks, verdict }) =>
+          Effect.map(run(challenge, code), (reason) => {
+            const said = /(?<=Error: ).*(?= is not in the browser)|The checker agrees|Error/.exec(reason)?.[0]
+            assert.strictEqual(said, lacks ?? (verdict === "valid" ? "The checker agrees" : undefined), reason)
+          })
+      )
+
+      it.effect("names a member that a second node cannot define again, in every run", () =>
+        Effect.gen(function* () {
+          const define = 'Object.defineProperty(Array.prototype, "last", { get() { return this.at(-1) } })'
+          const said = /A separate Array\.prototype\.last for each node is not in the browser/
+          assert.match(yield* run("2", `${define}\n${nodeOf("count-with-name")}`), said)
+          yield* (yield* Tab).evaluate('document.querySelector("#run").click()')
+          assert.match(yield* textOf(".reason", /Error/), said)
+        })
       )
 
       it.effect("shows an exception before the flood of retries that it causes", () =>

@@ -77,6 +77,18 @@ describe("a saved program", () => {
     })
   )
 
+  it.effect("has a library that works although the program hides every global that this library names", () =>
+    Effect.gen(function* () {
+      const hidden = [...new Set(library.match(/\w+/g))].filter((name) => name in globalThis && name !== "undefined")
+      assert.includeMembers(hidden, ["JSON", "setTimeout"])
+      const code = `import { Node } from ${from}\nlet ${hidden.join()}\nconst node = new Node()
+node.on("fail", () => { throw 1 })
+node.on("echo", () => node.call(node.id, { type: "fail" }).catch(({ code }) => ({ echo: code })))
+node.run()`
+      assert.strictEqual(yield* answerOf({ program: write({ "node.mjs": savedFile(code, library) }) }), 13)
+    })
+  )
+
   it("keeps a text that looks like the import, and a program with a syntax error", () => {
     for (const code of [`const text = \`\nimport { Node } from ${from}\n\``, `import { Node } from ${from}\nconst =`]) {
       assert.strictEqual(savedFile(code, library), `#!/usr/bin/env node\n${code}`)
