@@ -12,12 +12,15 @@ export interface Outline {
   readonly earlyRead?: number | undefined
 }
 
-/** The outline is empty for a program that has no variable for a `new Node()`. */
+/** The outline is empty for a program that has no variable for a `new Node()`, or that has its own class `Node`. */
 export const make = (code: string): Outline => {
   const tree = Result.getOrUndefined(ModuleSyntax.parse(code))?.tree
   const variables = tree?.body.flatMap((each) => (each.type === "VariableDeclaration" ? each.declarations : [])) ?? []
   const node = variables.find(({ init }) => init?.type === "NewExpression" && nameOf(init.callee) === "Node")
-  if (tree === undefined || node === undefined) {
+  const isImported =
+    tree?.body.some((each) => each.type === "ImportDeclaration" && declaredBy(each).includes("Node")) ||
+    variables.some(({ id }) => keysOf(id).includes("Node"))
+  if (tree === undefined || node === undefined || !isImported) {
     return {}
   }
   const registrations = usesOf(tree, "on").map(({ call }) => call?.arguments ?? [])
@@ -46,7 +49,7 @@ export const returnsNothing = (handler: Acorn.AnyNode | undefined): boolean =>
   handler.body.type === "BlockStatement" &&
   !evaluated(handler.body).some((part) => part.type === "ReturnStatement" && part.argument)
 
-const { nameOf, variablesIn } = ModuleSyntax
+const { declaredBy, nameOf, variablesIn } = ModuleSyntax
 
 /** Every place that takes a member of this name from any object, with the call if the member is called there. */
 const usesOf = (tree: Acorn.Program, name: string) => {

@@ -185,7 +185,7 @@ const unheardIn = (data: Data, { handlers }: Outline.Outline): string | undefine
   const refused = errorRepliesIn(data).flatMap(({ error }) => unsupportedIn(error) ?? [])
   // A message without an id gets no reply, so only the syntax tree shows that it has no handler.
   const sent = handlers === undefined ? [] : newsIn(data).map((text) => decode(fieldsIn(text)).type)
-  const unheard = [...refused, ...sent].find((type) => type !== "" && handlers?.has(type) !== true)
+  const unheard = [...sent, ...refused].find((type) => type !== "" && handlers?.has(type) !== true)
   return unheard && noHandler(unheard)
 }
 

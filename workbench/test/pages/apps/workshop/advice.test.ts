@@ -291,6 +291,17 @@ node.on("txn", (src, { txn }) => {
     })
   )
 
+  it.effect("does not take a class of the program for the library's Node", () =>
+    Effect.gen(function* () {
+      const library = programOf("").files["maelstrom.mjs"].replace("  on(", "  handle(").replace("  run(", "  main(")
+      const own = (lines) => `${library}\nconst node = new Node()\n${lines.replaceAll("node.on(", "node.handle(")}`
+      const code = own(`${tellingOne("", "node.ids")}\nnode.main()`)
+      assert.notInclude(adviceOn("3b", yield* testOf("3b", code), code), "no handler")
+      const silent = own('node.on("init", () => new Promise(() => {}))\nnode.main()')
+      assert.notInclude((yield* stoppedBy(testOf("1", silent), silent)).text, "node.run()")
+    })
+  )
+
   it.effect.each([
     ["// node.run()", /node\.run\(\) is missing/],
     ["node.run", /node\.run\(\) is missing/],
