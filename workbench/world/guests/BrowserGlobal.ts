@@ -103,13 +103,18 @@ export const ofLanguage: ReadonlyArray<string> = (
 
 /** The classes that browsers have in common with Node, and that never wait in real time. */
 const ofWeb = (
-  "AbortController AbortSignal CustomEvent DOMException Event EventTarget Headers MessageEvent ReadableStream " +
-  "TextDecoder TextDecoderStream TextEncoder TextEncoderStream TransformStream URL URLPattern URLSearchParams " +
-  "WritableStream"
+  "AbortController AbortSignal ByteLengthQueuingStrategy CloseEvent CountQueuingStrategy CustomEvent DOMException " +
+  "Event EventTarget Headers MessageEvent ReadableStream ReadableStreamDefaultReader TextDecoder TextDecoderStream " +
+  "TextEncoder TextEncoderStream TransformStream URL URLPattern URLSearchParams WritableStream " +
+  "WritableStreamDefaultWriter"
 ).split(" ")
 
-/** The other globals of Node that programs use. A browser lacks them, or would run them outside the simulation. */
+/**
+ * The other globals of a simulated node. A browser lacks them, or would run them outside the simulation. A node has its
+ * own `Temporal` if the browser has one.
+ */
 const unavailable = (
-  "Atomics Blob BroadcastChannel Buffer CompressionStream DecompressionStream File FormData MessageChannel " +
-  "PerformanceObserver Request Response WebAssembly WebSocket fetch"
+  "Atomics Blob BroadcastChannel Buffer CompressionStream Crypto CryptoKey DecompressionStream File FormData " +
+  "MessageChannel MessagePort Navigator Performance PerformanceEntry PerformanceObserver Request Response " +
+  "SubtleCrypto Temporal WebAssembly WebSocket fetch"
 ).split(" ")

@@ -144,6 +144,14 @@ for (const { isMissing, name, open } of [chromium, firefox, webKit]) {
           })
       )
 
+      it.effect.each(["Temporal", "DisposableStack"])("has the global %s, or names it", (global) =>
+        Effect.gen(function* () {
+          const has = yield* (yield* Tab).evaluate(`"${global}" in globalThis`)
+          const reason = yield* run("1", handlerWith(`void (${global}.Now ?? new ${global}())`))
+          assert.match(reason, has ? /The checker agrees/ : new RegExp(`Error: ${global}\\S* is not in the browser`))
+        })
+      )
+
       it.effect("names a member that a second node cannot define again, in every run", () =>
         Effect.gen(function* () {
           const define = 'Object.defineProperty(Array.prototype, "last", { get() { return this.at(-1) } })'

@@ -4,10 +4,12 @@ import { afterAll, assert, describe, layer } from "@effect/vitest"
 import { Effect } from "effect"
 import { readFileSync } from "node:fs"
 import { basename, join } from "node:path"
+import { Echo } from "../../../../../src/protocol/WorkloadCalls.ts"
 import { whyStopped } from "../../../../pages/apps/workshop/advice.ts"
 import * as NodeRun from "../../../../pages/apps/workshop/NodeRun.ts"
 import { nameOfFile, savedFile } from "../../../../pages/apps/workshop/savedFile.ts"
 import * as JudgedTest from "../../../../run/JudgedTest.ts"
+import * as Simulation from "../../../../run/Simulation.ts"
 import * as BrowserScript from "../../../../world/guests/BrowserScript.ts"
 import { designs } from "../../../nodes/right/designs.ts"
 import { invoke } from "../../../support/cli/Invocation.ts"
@@ -16,7 +18,7 @@ import { withoutThreads } from "../../../support/cli/withoutThreads.ts"
 import { programs } from "../../../support/nodes/programs.ts"
 import { partsOfNode } from "../../../support/pages/apps/workshop/partsOfNode.ts"
 import { fixture, programOf } from "../../../support/pages/programs.ts"
-import { removeAll, write } from "../../../support/world/guests/programs.ts"
+import { nodeOf, removeAll, write } from "../../../support/world/guests/programs.ts"
 
 afterAll(removeAll)
 
@@ -34,6 +36,11 @@ const inWorkshop = (challenge: string, code: string) =>
     onSuccess: ({ conclusion }) => (conclusion.isValid ? "valid" : "invalid"),
     onFailure: (failed) => lackIn(whyStopped({ ...failed, problem: failed.text }, code).text) ?? "stopped"
   })
+
+/** The files of a node that answers an echo with the value of an expression. */
+const filesOf = (value: string) => ({ "node.mjs": nodeOf(value) })
+
+const valueIn = (nodes) => Simulation.run(nodes, { size: 1 }, ({ nodes: [node] }) => node.call(Echo.echo, { echo: "" }))
 
 const lackIn = (text: string) =>
   /^(?:On n\d(?:, line \d+)?|n\d ended): Error: (.*) is not in the browser/.exec(text)?.[1]
@@ -68,6 +75,22 @@ layer(NodeServices.layer, { excludeTestServices: true })("the workshop and the c
     Effect.gen(function* () {
       const found = [yield* inTerminal(challenge, code), yield* inWorkshop(challenge, code)]
       assert.deepStrictEqual(found, [verdict, lacks ?? verdict])
+    })
+  )
+
+  it.effect.each(["globalThis", "process"])("know the same members of %s", (owner) =>
+    Effect.gen(function* () {
+      const listing = `[${owner}, Object.getPrototypeOf(${owner})].flatMap(Object.getOwnPropertyNames).join()`
+      const names = (yield* valueIn({ program: write(filesOf(listing)) })).echo.split(",")
+      assert.isAbove(names.length, 50)
+      for (const name of names.filter((name) => !/^(_|undefined$|exitCode$)/.test(name))) {
+        const files = filesOf(`(() => { try { return typeof ${owner}.${name} } catch {} })()`)
+        const found = yield* Effect.match(valueIn(BrowserScript.program(files)), {
+          onSuccess: ({ echo }) => echo,
+          onFailure: ({ message }) => lackIn(message)
+        })
+        assert.oneOf(found, ["function", "object", "number", `${owner}.${name}`], name)
+      }
     })
   )
 
