@@ -18,7 +18,7 @@ inputs:
 runs:
   using: composite
   steps:
-    # This brings the Node that glomers needs. The workflow keeps its own.
+    # This installs the Node 26 that glomers needs. The workflow keeps its own Node.
     # With NODE_ENV=production, npm would leave out the tools that build glomers.
     - name: Build glomers
       shell: bash

@@ -1,4 +1,4 @@
-# pnpm runs only the install scripts that are allowed here. That of `node` installs the Node 24 on which the workbench runs.
+# pnpm runs only the install scripts that are allowed here. That of `node` installs the Node 26 on which the workbench runs.
 allowBuilds:
   node: true
   # This script of `swagger-ui-dist` would report each installation to its makers. `package.json` turns it off for npm.

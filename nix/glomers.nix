@@ -2,7 +2,7 @@
 {
   lib,
   runCommand,
-  nodejs_24,
+  nodejs_26,
   nodeModules,
 }:
 let
@@ -30,7 +30,7 @@ let
 in
 runCommand "glomers-${manifest.version}"
   {
-    nativeBuildInputs = [ nodejs_24 ];
+    nativeBuildInputs = [ nodejs_26 ];
 
     meta = {
       inherit (manifest) description;
@@ -44,7 +44,7 @@ runCommand "glomers-${manifest.version}"
     node node_modules/rolldown/bin/cli.mjs --config rolldown.config.ts
 
     # Maelstrom starts this very file for each node, and nixpkgs' Maelstrom gives it a PATH without Node.
-    sed -i '1s|^#!.*|#!${nodejs_24}/bin/node|' dist/glomers.mjs
+    sed -i '1s|^#!.*|#!${nodejs_26}/bin/node|' dist/glomers.mjs
     chmod +x dist/glomers.mjs
 
     mkdir -p $out/bin $out/lib $out/share/doc/glomers

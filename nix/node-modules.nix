@@ -7,7 +7,7 @@
   lib,
   runCommand,
   cacert,
-  nodejs_24,
+  nodejs_26,
   target,
 }:
 let
@@ -30,7 +30,7 @@ else
       # nixpkgs' Node brings no certificates along, and a build trusts none without cacert.
       nativeBuildInputs = [
         cacert
-        nodejs_24
+        nodejs_26
       ];
 
       outputHashMode = "recursive";

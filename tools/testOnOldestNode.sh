@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the built program on the oldest Node that nodes support, since npm's scripts run on Node 24. The workbench
-# continues on Node 24. The nodes of all default strategies start through `env node`, as under Maelstrom.
+# Runs the built program on the oldest Node on which nodes still start, since npm's scripts run on Node 26. The workbench
+# continues on Node 26. The nodes of all default strategies start through `env node`, as under Maelstrom.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

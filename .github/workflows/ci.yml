@@ -29,10 +29,9 @@ jobs:
           # The test of an upgrade builds the last release from its commit.
           fetch-depth: 0
           persist-credentials: false
-      # The oldest Node that README promises. The tests themselves run on the Node 24 that `npm ci` installs.
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
           cache: npm
       - name: Allow user namespaces, which Nix's sandbox and the test of a lock in containers need
         run: unshare --map-root-user true || sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
@@ -45,6 +44,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      # README's commands also work on an older Node, because `npm ci` installs Node 26.
       - uses: actions/setup-node@v6
         with:
           node-version: 20

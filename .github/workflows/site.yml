@@ -26,7 +26,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci --no-audit --no-fund
       # The site includes the API reference if `docs/api` exists.
       - run: npm run docs

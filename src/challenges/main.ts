@@ -2,7 +2,7 @@
 /**
  * Runs a solution as a node of Maelstrom, on stdin and stdout: `src/challenges/main.ts <challenge> [<strategy>]`.
  *
- * Node 22.18 and later run this file as it is. `glomers node` starts the same nodes from a build, also on Node 20.
+ * Node runs this file as it is. `glomers node` starts the same nodes from a build.
  */
 import { NodeRuntime } from "../index.ts"
 import { findStrategy, offered } from "./Challenge.ts"

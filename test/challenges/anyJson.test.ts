@@ -95,7 +95,7 @@ const isValue = Schema.is(Value)
 
 const canonical = (value: unknown) => canonicalText(value as Schema.Json)
 
-const versions = { "Node 24": ((effect) => effect) as typeof withoutRawJson, "Node 20": withoutRawJson }
+const versions = { "Node 26": ((effect) => effect) as typeof withoutRawJson, "Node 20": withoutRawJson }
 
 describe.each(challenges.filter(({ workload }) => !withoutValues.has(workload)))(
   "the default of challenge $id",

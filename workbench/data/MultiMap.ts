@@ -3,7 +3,7 @@
 /**
  * Returns the value of a key, or creates and stores a value. Values must not be `undefined`.
  *
- * JavaScript will have this as `Map.prototype.getOrInsertComputed`, which Node.js 24 lacks.
+ * This is `Map.prototype.getOrInsertComputed`, which older browsers and older versions of Node lack.
  */
 export const getOrInsert = <Key, Value>(map: Map<Key, Value>, key: Key, make: () => NoInfer<Value>): Value => {
   const known = map.get(key)

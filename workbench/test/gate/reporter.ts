@@ -41,15 +41,11 @@ const appendTo = (variable: string, text: string): void => {
 
 const nameOf = (test: TestCase): string => `${test.module.relativeModuleId} > ${test.fullName}`
 
-const reasonToSkip = ({ module, name }: TestCase): string | undefined => {
+const reasonToSkip = ({ name }: TestCase): string | undefined => {
   if (name === "can be skipped") {
     return "to test skipping"
   }
-  if (name === "runs the real Maelstrom if it is installed") {
-    return "since no package has Maelstrom"
-  }
-  // `tools/testOnNewerNode.sh` runs that file.
-  return module.relativeModuleId.endsWith("/temporalOf.test.ts") ? "since Temporal needs Node 26" : undefined
+  return name === "runs the real Maelstrom if it is installed" ? "since no package has Maelstrom" : undefined
 }
 
 /** The command and the error of each failed test, or of the whole file if it failed outside of its tests. */

@@ -31,11 +31,11 @@ flake-registry =
 npm_config_registry=$(npm config get registry)
 export npm_config_registry
 
-# The revision of nixpkgs in flake.lock, and the newest Node 24 that was released before it.
+# The revision of nixpkgs in flake.lock, and the newest Node 26 that was released before it.
 revision=044bfe75bfe4c7bbe043dc17b5e42ea823b84a09
-version=24.19.0
+version=26.7.0
 if ! grep -q "$revision" flake.lock; then
-  echo "flake.lock has another nixpkgs: write its revision and its version of nodejs_24 into $0" >&2
+  echo "flake.lock has another nixpkgs: write its revision and its version of nodejs_26 into $0" >&2
   exit 1
 fi
 mkdir "$home/node"
@@ -107,7 +107,7 @@ PATH="" "$home/built/bin/glomers" --version
 say "nix build installs the licences of the bundled packages"
 grep '^effect ' "$home/built/share/doc/glomers/LICENSES.txt"
 
-say "npm's scripts run on the Node 24 of the PATH if the package node cannot start, as in nix develop on NixOS"
+say "npm's scripts run on the Node 26 of the PATH if the package node cannot start, as in nix develop on NixOS"
 cp -r "$home/glomers" "$home/nixos"
 mkdir -p "$home/nixos/node_modules/node/bin"
 cp -a node_modules/.bin "$home/nixos/node_modules"

@@ -29,19 +29,19 @@ describeProgram("the workbench on an old Node", (it) => {
     Effect.gen(function* () {
       const { executable } = yield* Bundle
       const folder = yield* temporaryDirectory
-      const needed = "glomers: the workbench needs Node 22.14 or later, and this is 20.20.2. npm can bring one along: "
+      const needed = "glomers: the workbench needs Node 26 or later, and this is 20.20.2. npm can bring one along: "
       const direct = yield* testIn(folder, command, { npm_command: "" })
       assert.strictEqual(direct.status, 2)
-      assert.strictEqual(direct.stderr, `${needed}npx -p node@24 node ${executable} ${command} 3b\n`)
+      assert.strictEqual(direct.stderr, `${needed}npx -p node@26 node ${executable} ${command} 3b\n`)
       const { stderr } = yield* testIn(folder, command, { npm_command: "exec" })
-      assert.strictEqual(stderr, `${needed}npx -p node@24 -p glomers glomers ${command} 3b\n`)
+      assert.strictEqual(stderr, `${needed}npx -p node@26 -p glomers glomers ${command} 3b\n`)
     })
   )
 
-  it.effect("requires 22.14 if no newer Node is installed", () =>
+  it.effect("refuses a Node before 22.14 if no newer Node is installed", () =>
     Effect.gen(function* () {
       const { status, stderr } = yield* testIn(yield* temporaryDirectory, "test", {}, "22.13.1")
-      assert.include(stderr, "the workbench needs Node 22.14 or later, and this is 22.13.1")
+      assert.include(stderr, "the workbench needs Node 26 or later, and this is 22.13.1")
       assert.strictEqual(status, 2)
     })
   )
@@ -72,18 +72,20 @@ describeProgram("the workbench on an old Node", (it) => {
   )
 
   it.effect.each([
-    { ends: "exit 7", status: 7, signal: null },
-    { ends: "kill -TERM $$", status: null, signal: "SIGTERM" }
-  ])("continues on the project's node package, and exits as that process does: $ends", ({ ends, signal, status }) =>
+    { from: "20.20.2", to: "24.1.0", ends: "exit 7", status: 7, signal: null },
+    { from: "24.18.1", to: "26.0.0", ends: "exit 7", status: 7, signal: null },
+    { from: "20.20.2", to: "26.0.0", ends: "kill -TERM $$", status: null, signal: "SIGTERM" }
+  ])("continues from $from on the project's node package $to, and exits as that process does: $ends", (example) =>
     Effect.gen(function* () {
+      const { ends, from, signal, status, to } = example
       const fileSystem = yield* FileSystem.FileSystem
       const project = yield* temporaryDirectory
       const installed = `${project}/node_modules/node`
       yield* fileSystem.makeDirectory(`${installed}/bin`, { recursive: true })
-      yield* fileSystem.writeFileString(`${installed}/package.json`, '{ "version": "24.1.0" }')
+      yield* fileSystem.writeFileString(`${installed}/package.json`, JSON.stringify({ version: to }))
       const script = `#!/bin/sh\ncat\nshift 3\necho "$@"\necho problem >&2\n${ends}\n`
       yield* fileSystem.writeFileString(`${installed}/bin/node`, script, { mode: 0o755 })
-      assert.deepStrictEqual(yield* testIn(project), {
+      assert.deepStrictEqual(yield* testIn(project, "test", {}, from), {
         status,
         signal,
         stdout: "typed\ntest 3b\n",

@@ -103,7 +103,7 @@ describe("the program on Node 20", () => {
         const glomers = yield* alias(false)
         for (const [line] of lines.filter(([, , needsWorkbench = true]) => needsWorkbench)) {
           const { code, stderr } = yield* (yield* glomers(line)).ending
-          assert.match(stderr, /^glomers: the workbench needs Node 22.14 or later, and this is 20\./, line)
+          assert.match(stderr, /^glomers: the workbench needs Node 26 or later, and this is 20\./, line)
           assert.strictEqual(code, 2)
         }
       }).pipe(Effect.scoped, Effect.provide(services))

@@ -159,7 +159,7 @@ describe("it.runners", () => {
       const spy = vi.spyOn(process, "getBuiltinModule").mockReturnValue(undefined as never)
       const exit = yield* Effect.exit(runners.run(layer, options, () => Effect.void, "1", context))
       spy.mockRestore()
-      assert.match(String(exit), /it\.runners needs the module node:sqlite, which Node 24 has/)
+      assert.match(String(exit), /it\.runners needs the module node:sqlite, which Node 26 has/)
     })
   )
 })

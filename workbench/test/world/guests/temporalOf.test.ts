@@ -13,22 +13,22 @@ const hosts = [
 ]
 
 describe.each(hosts)("Temporal.Now on $host", ({ programOf }) => {
-  const test = it.effect.skipIf(!("Temporal" in globalThis))
   const evaluate = (expression: string) =>
     Simulation.run(programOf(nodeOf(expression)), { size: 1 }, ({ nodes: [node] }) =>
       Effect.map(node.call(Echo.echo, { echo: 0 }), ({ echo }) => echo)
     )
 
-  test("advances by the delay of a timer", () =>
+  it.effect("advances by the delay of a timer", () =>
     Effect.gen(function* () {
       const millis = yield* evaluate(`new Promise((resolve) => {
         const began = Temporal.Now.instant()
         setTimeout(() => resolve(Math.round(Temporal.Now.instant().since(began).total("milliseconds"))), 2000)
       })`)
       assert.strictEqual(millis, 2000)
-    }))
+    })
+  )
 
-  test("has the date and the time of Date, in the zone that is asked for", () =>
+  it.effect("has the date and the time of Date, in the zone that is asked for", () =>
     Effect.gen(function* () {
       const [expected, ...readings] = (yield* evaluate(`[
         new Date(Date.now() + 9 * 3_600_000).toISOString(),
@@ -38,5 +38,6 @@ describe.each(hosts)("Temporal.Now on $host", ({ programOf }) => {
         Temporal.Now.plainDateISO("+09:00").toPlainDateTime(Temporal.Now.plainTimeISO("+09:00"))
       ].map((time) => String(time).slice(0, 19))`)) as ReadonlyArray<string>
       assert.deepStrictEqual(readings, [expected, expected, expected, expected])
-    }))
+    })
+  )
 })
