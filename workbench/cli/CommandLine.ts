@@ -2,7 +2,7 @@
  * The `glomers` command line: all commands, parsed by effect/cli, and the messages for invalid arguments.
  *
  * Exit codes: 0, success, and everything checked is valid; 1, something checked is invalid; 2, the command could not
- * run, or a node failed; 130, interrupted; 141, stdout was closed.
+ * run, or a run has no verdict; 130, interrupted; 141, stdout was closed.
  */
 import { Console, Effect, Option } from "effect"
 import { type CliError, CliOutput, Command, type HelpDoc } from "effect/cli"

@@ -30,7 +30,7 @@ export const row = (outcome: TestReport | RunFailed): ReadonlyArray<string> => [
   outcome.challenge ?? outcome.workload,
   outcome.strategy ?? "-",
   ...(outcome instanceof RunFailed
-    ? ["node failed", ...header.slice(3).map(() => "-")]
+    ? ["no verdict", ...header.slice(3).map(() => "-")]
     : [
         verdictWithWarnings(outcome),
         ...allFigures(Figures.figures(outcome.workload, outcome.results), outcome.limits).map(({ text }) => text),

@@ -29,14 +29,26 @@ export const jsonLine = (outcome: RunOutcome): string => (isJudged(outcome) ? Te
 /** Whether a node blocked its thread. Another run would take as long to find that out. */
 export const isBlocked = (outcome: RunOutcome): boolean => !isJudged(outcome) && outcome.isBlocking === true
 
-/** The error of a command in whose runs nodes always failed. */
-export const noVerdict = (example: RunFailed): CannotRun => cannotRun(`no run came to a verdict: ${example.message}`)
-
-/** Fails with `Invalid` if any run is not valid, and with `CannotRun` if no run has a verdict. */
-export const requireValid = (outcomes: ReadonlyArray<RunOutcome>): Effect.Effect<void, Invalid | CannotRun> => {
-  const [first] = outcomes
-  if (first instanceof RunFailed && !outcomes.some(isJudged)) {
-    return Effect.fail(noVerdict(first))
+/**
+ * Ends a command after several runs. Fails with `Invalid` if a verdict is not valid, and otherwise with `CannotRun` if a
+ * run has no verdict. `example` is such a run.
+ */
+export const requireAll = (
+  { runs, unjudged, valid }: Readonly<Record<"runs" | "unjudged" | "valid", number>>,
+  example?: RunFailed
+): Effect.Effect<void, Invalid | CannotRun> => {
+  if (valid + unjudged < runs) {
+    return Effect.fail(new Invalid())
   }
-  return outcomes.every(isValid) ? Effect.void : Effect.fail(new Invalid())
+  const text = unjudged === runs ? "no run came to a verdict" : `${unjudged} of ${runs} runs came to no verdict`
+  return unjudged === 0 ? Effect.void : Effect.fail(cannotRun(example ? `${text}: ${example.message}` : text))
+}
+
+/** {@link requireAll} for a list of outcomes. */
+export const requireValid = (outcomes: ReadonlyArray<RunOutcome>): Effect.Effect<void, Invalid | CannotRun> => {
+  const failed = outcomes.filter((outcome) => outcome instanceof RunFailed)
+  return requireAll(
+    { runs: outcomes.length, unjudged: failed.length, valid: outcomes.filter(isValid).length },
+    failed[0]
+  )
 }

@@ -40,6 +40,7 @@ export const run = Effect.fn("ProcessTest.run")(function* (
   const watched: TestProgram.TestRecord = {
     ...record,
     watch,
+    hasRealFiles: true,
     ...(lacksRaceDetector(program.bin) && { missedRaces: "unreported" })
   }
   return watched

@@ -104,7 +104,7 @@ export const isHopeless = ({ runs, unjudged }: Tally, enough = 5): boolean => ru
 export const whyHopeless = ({ runs, unjudged }: Tally): string =>
   unjudged === runs
     ? `none of the first ${runs} runs came to a verdict`
-    : `a node failed in ${unjudged} of the first ${runs} runs`
+    : `${unjudged} of the first ${runs} runs came to no verdict`
 
 const sum = (left: number, right: number): number => left + right
 

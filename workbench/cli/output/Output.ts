@@ -11,7 +11,7 @@ import * as Files from "../../../src/services/storage/Files.ts"
  * - `announces`: whether to print the verdict on stderr before a long explanation, and before that search.
  * - `logStderr`, `logNetSend`, `logNetRecv`: whether to print the logs of nodes, and messages, on stderr.
  * - `reached`: whether to report the states that nodes reached, for a guided search.
- * - `isolated`: whether processes start in a new working directory, which is removed after the run.
+ * - `isolated`: whether processes get a new working directory and `TMPDIR`, which are removed after the run.
  * - `original`: the path of the stored run that is replayed, if any.
  * - `otlp`: the collector that gets the messages as a trace, if any.
  */

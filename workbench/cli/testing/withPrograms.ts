@@ -1,6 +1,6 @@
 /** Lets plans run programs and clusters: in simulated time, as processes, or on a NATS server. */
 import { Effect, FileSystem, Option, type Path } from "effect"
-import { ChildProcess, ChildProcessSpawner } from "effect/process"
+import type { ChildProcessSpawner } from "effect/process"
 import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import { Programs } from "../../plan/execute.ts"
 import type { TestPlan } from "../../plan/TestPlan.ts"
@@ -9,18 +9,17 @@ import { loadNodes } from "../../run/loadNodes.ts"
 import * as ProcessTest from "../../run/ProcessTest.ts"
 import * as SimulatedTest from "../../run/SimulatedTest.ts"
 import { workloads } from "../../workloads/Workloads.ts"
+import { Workplace } from "../../world/hosts/Workplace.ts"
 
-/** The surroundings of processes. Without `logDirectory`, their stderr is part of the record. */
-interface Surroundings extends Pick<ProcessTest.Program, "logDirectory" | "logStderr"> {
-  /** Whether each run has a new working directory. */
+/** Without `logDirectory`, the stderr of processes is part of the record. */
+type Logs = Pick<ProcessTest.Program, "logDirectory" | "logStderr">
+
+interface Surroundings extends Logs {
+  /** Whether each run has a new working directory and a new temporary folder. */
   readonly isolated?: boolean | undefined
 }
 
-const run = Effect.fnUntraced(function* <E>(
-  plan: TestPlan,
-  setting: SimulatedTest.Controls<E>,
-  { isolated = false, ...logs }: Surroundings
-) {
+const run = Effect.fnUntraced(function* <E>(plan: TestPlan, setting: SimulatedTest.Controls<E>, logs: Logs) {
   const { nodes, options } = plan
   const workload = workloads[plan.workload]
   if (nodes.kind === "guest") {
@@ -30,8 +29,7 @@ const run = Effect.fnUntraced(function* <E>(
     return { ...record, ...(missedRaces && { missedRaces }), ...(missedRaces === "threads" && { hasThreads: true }) }
   }
   if (nodes.kind === "process") {
-    const test = ProcessTest.run({ bin: nodes.bin, args: nodes.args, ...logs }, workload, options, setting)
-    const record = yield* isolated ? inNewDirectory(test) : test
+    const record = yield* ProcessTest.run({ bin: nodes.bin, args: nodes.args, ...logs }, workload, options, setting)
     return logs.logDirectory === undefined ? record : { ...record, logs: {}, storedLogs: record.logs }
   }
   const nats = yield* Effect.serviceOption(Nats)
@@ -42,22 +40,23 @@ const run = Effect.fnUntraced(function* <E>(
   return yield* ClusterTest.run(plan, nodes, setting).pipe(Effect.provideService(Nats, nats.value))
 })
 
-/** Starts all processes of an effect in an empty working directory, which is removed afterwards. */
-const inNewDirectory = Effect.fnUntraced(function* <A, E, R>(effect: Effect.Effect<A, E, R>) {
-  const directory = yield* Effect.mapError((yield* FileSystem.FileSystem).makeTempDirectoryScoped(), CannotRun.because)
-  const { spawn } = yield* ChildProcessSpawner.ChildProcessSpawner
-  const spawner = ChildProcessSpawner.make((command) => spawn(ChildProcess.setCwd(command, directory)))
-  return yield* Effect.provideService(effect, ChildProcessSpawner.ChildProcessSpawner, spawner)
+/** Gives the processes of an effect an empty working directory and an empty `TMPDIR`, which are removed afterwards. */
+const isolate = Effect.fnUntraced(function* <A, E, R>(effect: Effect.Effect<A, E, R>) {
+  const folder = Effect.mapError((yield* FileSystem.FileSystem).makeTempDirectoryScoped(), CannotRun.because)
+  return yield* Effect.provideService(effect, Workplace, { cwd: yield* folder, env: { TMPDIR: yield* folder } })
 }, Effect.scoped)
 
 /** Provides `Programs` to an effect that executes plans. */
 export const withPrograms: {
   (surroundings: Surroundings): <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R | Services>
-} = (surroundings) => (effect) =>
-  Effect.flatMap(Effect.context<Services>(), (context) =>
-    Effect.provideService(effect, Programs, (plan, setting) =>
-      Effect.provideContext(run(plan, setting, surroundings), context)
+} =
+  ({ isolated = false, ...logs }) =>
+  (effect) =>
+    Effect.flatMap(Effect.context<Services>(), (context) =>
+      Effect.provideService(effect, Programs, (plan, setting) => {
+        const test = run(plan, setting, logs)
+        return Effect.provideContext(isolated ? isolate(test) : test, context)
+      })
     )
-  )
 
 type Services = ChildProcessSpawner.ChildProcessSpawner | FileSystem.FileSystem | Path.Path

@@ -68,7 +68,7 @@ export interface ThreadPool {
     future?: Future
   ) => Effect.Effect<typeof TriedFuture.Type, CannotRun>
   /** Runs `silenceOf` on a thread. */
-  readonly silence: (plan: TestPlan) => Effect.Effect<number, CannotRun>
+  readonly silence: (plan: TestPlan, isolated: boolean) => Effect.Effect<number, CannotRun>
   /** Runs `RunPage.make` on a thread, for the run in a folder. */
   readonly page: (folder: string, name: string) => Effect.Effect<Option.Option<string>, CannotRun>
 }
@@ -151,7 +151,7 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
       call(plan, ({ explore }) => resultOf(explore({ plan, bounds }), isExplored, progress)),
     future: (plan, failure, future) =>
       call(plan, (client) => client.future({ plan, failure, ...(future && { future }) })),
-    silence: (plan) => call(plan, ({ silence }) => silence({ plan })),
+    silence: (plan, isolated) => call(plan, ({ silence }) => silence({ plan, isolated })),
     page: (folder, name) =>
       Effect.flatMap(Pool.get(threads), ({ client, isOutOfMemory }) =>
         Effect.catchIf(client.page({ folder, name }), isClientError, (error) =>
@@ -453,7 +453,11 @@ const TryFuture = Rpc.make("future", {
   success: TriedFuture
 })
 
-const Silence = Rpc.make("silence", { ...failing, payload: { plan: TestPlan }, success: Schema.Finite })
+const Silence = Rpc.make("silence", {
+  ...failing,
+  payload: { plan: TestPlan, isolated: Schema.Boolean },
+  success: Schema.Finite
+})
 
 const Page = Rpc.make("page", {
   ...failing,

@@ -69,7 +69,12 @@ describe("the outcomes of several runs", () => {
   it.effect.each([
     { what: "all valid", outcomes: [judged(true), judged(true)], end: "" },
     { what: "one invalid", outcomes: [judged(true), judged(false)], end: "Invalid" },
-    { what: "one failed", outcomes: [failed("ended"), judged(true)], end: "Invalid" },
+    {
+      what: "one failed",
+      outcomes: [failed("ended"), judged(true)],
+      end: "CannotRun 1 of 2 runs came to no verdict: n0 ended"
+    },
+    { what: "one failed and one invalid", outcomes: [failed("ended"), judged(false)], end: "Invalid" },
     {
       what: "all failed",
       outcomes: [failed("ended"), failed("ended", "n1")],

@@ -10,7 +10,8 @@ import { ignored } from "../../../plan/test-flags/TestFlags.ts"
 import * as NatsFlags from "../../command-flags/NatsFlags.ts"
 import * as ProgressLine from "../../output/ProgressLine.ts"
 import * as RepeatCommand from "../../output/RepeatCommand.ts"
-import { CannotRun, cannotRun, Invalid } from "../../../plan/CannotRun.ts"
+import { CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
+import { requireAll } from "../../../plan/RunOutcome.ts"
 import * as TestInput from "../../testing/TestInput.ts"
 import * as SeedSet from "../../../plan/SeedSet.ts"
 import * as SweepRecord from "../../../stored-runs/SweepRecord.ts"
@@ -51,10 +52,7 @@ export const runSweep = Effect.fn("runSweep")(function* (input: SweepInput) {
     onSome: (server) => runAll(Workers.remote).pipe(NatsFlags.connected(server, input.login))
   })
   const tally = records.map((record) => record.tally).reduce(Tally.add, Tally.none)
-  if (tally.unjudged === tally.runs) {
-    return yield* cannotRun("no run came to a verdict")
-  }
-  return yield* tally.valid === tally.runs ? Effect.void : new Invalid()
+  return yield* requireAll(tally)
 }, Effect.scoped)
 
 /** A sweep, with its folder if it is resumed. */
@@ -172,7 +170,7 @@ const summary = ({ millis, plan, tally }: SweepRecord.SweepRecord): string => {
   const counts = [
     `${number(valid)} of ${number(runs)} valid`,
     ...ifAny(unknown, "unknown"),
-    ...ifAny(unjudged, "with a failed node"),
+    ...ifAny(unjudged, "without a verdict"),
     `${seconds.toFixed(1)} s`,
     `${rate(runs / seconds)}/s`
   ]

@@ -23,7 +23,7 @@ const handlers = TestRpcs.toLayer({
   complete: ({ hasPage, remarks, whole }) => TestRun.complete(whole, remarks, hasPage),
   count: ({ plan, seeds }) => withPrograms({})(countSeeds(plan, seeds, shareSeed)),
   future: ({ failure, future, plan }) => withPrograms({})(tryFuture(plan, failure, future)),
-  silence: ({ plan }) => withPrograms({})(silenceOf(plan)),
+  silence: ({ isolated, plan }) => withPrograms({ isolated })(silenceOf(plan)),
   explore: ({ bounds, plan }) => following(0, (progress) => withPrograms({})(explorePlan(plan, bounds, progress))),
   page: ({ folder, name }) =>
     Effect.flatMap(StoredRun.open(folder), (run) => RunPage.make(run, name)).pipe(Effect.mapError(CannotRun.because)),

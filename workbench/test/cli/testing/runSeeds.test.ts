@@ -81,13 +81,13 @@ layer(NodeServices.layer, { excludeTestServices: true })("the summary of many se
         seedOf(plan) === 1 ? finding(plan, ["lost"], []) : crash(plan)
       )
       assert.strictEqual(code, 1)
-      assert.include(stdout, "seed 2, node failed: n0 exited with code 1")
-      assert.include(stdout, "in all: 0 of 3 valid, 1 not valid, 2 with a failed node")
+      assert.include(stdout, "seed 2, no verdict: n0 exited with code 1")
+      assert.include(stdout, "in all: 0 of 3 valid, 1 not valid, 2 without a verdict")
     })
   )
 
   it("does not deny the verdict of a run that ended after the test gave up", () => {
     assert.strictEqual(why(5), "none of the first 5 runs came to a verdict")
-    assert.strictEqual(why(6), "a node failed in 5 of the first 6 runs")
+    assert.strictEqual(why(6), "5 of the first 6 runs came to no verdict")
   })
 })

@@ -96,6 +96,13 @@ export const designs: ReadonlyArray<Design> = [
   ...transactions("a chain", lossy),
   ...transactions("two phases", lossy),
   ...transactions("an owner for each key", lossy).filter(({ workload }) => workload === "lin-kv"),
+  ...(["broadcast", "pn-counter", "kafka"] as const).map((workload): Design => ({
+    program: ["../programs/keeps-files.mjs", workload],
+    workload,
+    rate: 30,
+    survives: ["pause", "crash"],
+    settings: { nodeCount: 1, concurrency: 4 }
+  })),
   {
     program: ["transactions.mjs", "reads that repair copies"],
     workload: "txn-rw-register",

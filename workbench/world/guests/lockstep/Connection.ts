@@ -17,6 +17,7 @@ import { closeSync, constants, openSync, readSync } from "node:fs"
 import type { Duplex } from "node:stream"
 import { StringDecoder } from "node:string_decoder"
 import { splitLines } from "../Guest.ts"
+import type { Workplace } from "../../hosts/Workplace.ts"
 import type { Library } from "./Library.ts"
 
 export interface Clocks {
@@ -27,6 +28,7 @@ export interface Clocks {
 export interface Start extends Clocks {
   readonly library: Library
   readonly command: ReadonlyArray<string>
+  readonly workplace: Workplace
   readonly seed: number
   /** The process id that the program sees. */
   readonly pid: number
@@ -47,6 +49,7 @@ export type Connection = ReturnType<typeof open>
 /** Starts the process, and thereby its first turn. */
 export const open = (start: Start, listener: Listener) => {
   const launcher = spawn(start.library.launcher, [start.library.preload, ...start.command], {
+    cwd: start.workplace.cwd,
     env: environmentOf(start),
     stdio: ["ignore", "ignore", "ignore", "pipe"],
     // Ctrl-C is for glomers, and must not look like a failure of the node.
@@ -123,8 +126,9 @@ export const open = (start: Start, listener: Listener) => {
 
 const headerBytes = 24
 
-const environmentOf = ({ monotonicNanos, pid, seed, wallNanos }: Start): NodeJS.ProcessEnv => ({
+const environmentOf = ({ monotonicNanos, pid, seed, wallNanos, workplace }: Start): NodeJS.ProcessEnv => ({
   ...process.env,
+  ...workplace.env,
   GLOMERS_START: [monotonicNanos, wallNanos, seed, pid].join(" "),
   // A run that compiles modules would have other addresses than the next run, which loads them from the cache.
   PYTHONDONTWRITEBYTECODE: "1",

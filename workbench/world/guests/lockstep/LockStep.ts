@@ -9,6 +9,7 @@ import { Function } from "effect"
 import { clearInterval, setInterval } from "node:timers"
 import { addCpuMillis } from "../../time/CpuTime.ts"
 import { makeShortener } from "../../hosts/NodeHost.ts"
+import type { Workplace } from "../../hosts/Workplace.ts"
 import type { Machine, Program } from "../Guest.ts"
 import * as Connection from "./Connection.ts"
 import type { Library } from "./Library.ts"
@@ -17,18 +18,18 @@ import * as Usage from "./Usage.ts"
 import * as Watchdog from "./Watchdog.ts"
 
 /** The nodes of a program take their turns one after another, so their output has the same order in every run. */
-export const program = (library: Library, command: ReadonlyArray<string>): Program => {
+export const program = (library: Library, command: ReadonlyArray<string>, workplace: Workplace = {}): Program => {
   let queue = Promise.resolve()
   const enqueue = (step: () => Promise<void>) => void (queue = queue.then(step))
   const threaded = new Map<number, boolean>()
-  const startNode = (machine: Machine) => start(machine, { library, command }, enqueue, threaded)
+  const startNode = (machine: Machine) => start(machine, { library, command, workplace }, enqueue, threaded)
   const missedRaces: Program["missedRaces"] = () => ([...threaded.values()].includes(true) ? "threads" : undefined)
-  return Object.assign(startNode, { missedRaces })
+  return Object.assign(startNode, { missedRaces, hasRealFiles: true })
 }
 
 const start = (
   machine: Machine,
-  launch: Pick<Connection.Start, "command" | "library">,
+  launch: Pick<Connection.Start, "command" | "library" | "workplace">,
   enqueue: (step: () => Promise<void>) => void,
   /** Whether each node has started threads, by its simulated process id. */
   threaded: Map<number, boolean>

@@ -100,7 +100,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the output of glomers 
       const { code, out } = yield* glomers(...reportsRace, "--strict", "--", "crash")
       const { stdout } = yield* glomers("shrink", `${out}/latest`)
       assert.strictEqual(code, 2)
-      assert.include(stdout, "node failed: n0 exited with code 2")
+      assert.include(stdout, "no verdict: n0 exited with code 2")
       assert.notMatch(stdout, /tests were run|of \d+ valid/)
     })
   )

@@ -221,9 +221,9 @@ describeProgram("glomers test", (it) => {
       for (const [challenge, seed] of Object.entries({ "1": 0, "3b": 0, "6c": 5 })) {
         assert.match(
           stdout,
-          new RegExp(`^challenge ${challenge}, seed ${seed}, node failed: n\\d+ exited with code 3`, "m")
+          new RegExp(`^challenge ${challenge}, seed ${seed}, no verdict: n\\d+ exited with code 3`, "m")
         )
-        assert.match(stdout, new RegExp(`^${challenge} +- +node failed +- .* ${seed}$`, "m"))
+        assert.match(stdout, new RegExp(`^${challenge} +- +no verdict +- .* ${seed}$`, "m"))
       }
     })
   )

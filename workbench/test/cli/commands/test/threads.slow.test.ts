@@ -52,17 +52,18 @@ describeProgram("glomers test --seeds", (it) => {
           return yield* run(["test", "1", "--bin", bin, "--time-limit", "1", "--out", out, "--seeds", "1..4", ...flags])
         })
       const { code, stderr, stdout } = yield* once("once")
-      assert.deepStrictEqual([code, stderr], [1, ""])
+      assert.strictEqual(code, 2)
+      assert.match(stderr, /^glomers: 1 of 4 runs came to no verdict: n0 exited with code 3/)
       assert.match(
         stdout,
-        /^challenge 1, seed (\d), node failed: n0 exited with code 3.*\n {2}Its last lines on stderr:\n {4}out of milk\n {2}again: .* --seed \1/m
+        /^challenge 1, seed (\d), no verdict: n0 exited with code 3.*\n {2}Its last lines on stderr:\n {4}out of milk\n {2}again: .* --seed \1/m
       )
       assert.match(stdout, /^1: 3 of 4 valid/m)
-      assert.match(stdout, /^in all: 3 of 4 valid, 0 not valid, 1 with a failed node, /m)
+      assert.match(stdout, /^in all: 3 of 4 valid, 0 not valid, 1 without a verdict, /m)
 
       const json = yield* once("json", "--json")
       const lines = parsed(json.stdout)
-      assert.deepStrictEqual([json.code, lines.length], [1, 4])
+      assert.deepStrictEqual([json.code, lines.length], [2, 4])
       const [failed, ...rest] = lines.filter(({ valid }) => valid === null)
       assert.deepStrictEqual(rest, [])
       assert.deepInclude(failed, { challenge: "1", workload: "echo", strategy: null, log: ["out of milk"] })
@@ -76,7 +77,7 @@ describeProgram("glomers test --seeds", (it) => {
       const bin = yield* program(`${out}/bad`, failing)
       const { code, stderr, stdout } = yield* run(["test", "1", "--bin", bin, "--out", out, "--seeds", "1..400"])
       assert.strictEqual(code, 2)
-      const rows = stdout.match(/node failed: n0 exited with code 3/g)?.length ?? 0
+      const rows = stdout.match(/no verdict: n0 exited with code 3/g)?.length ?? 0
       assert.isAtLeast(rows, 5)
       assert.isBelow(rows, 400)
       assert.match(

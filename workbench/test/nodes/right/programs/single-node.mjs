@@ -1,9 +1,14 @@
-// A single node for all workloads. `before` is called before each request of a client, and may throw.
+// A single node for all workloads. `before` is called before each request of a client, and may throw. The node begins
+// in the state after the `earlier` requests.
 import { MaelstromError, Node } from "../../../../cli/commands/init/templates/js/maelstrom.mjs"
 
-export const serve = (workload, before) => {
+export const serve = (workload, before, earlier = []) => {
   const node = new Node()
-  const on = (type, handler) => node.on(type, (_src, body) => (before(), handler(body) ?? {}))
+  const handlers = {}
+  const on = (type, handler) => {
+    handlers[type] = handler
+    node.on(type, (_src, body) => (before(body), handler(body) ?? {}))
+  }
   const [messages, elements, values, committed] = [[], [], new Map(), {}]
   const logs = {}
   let [ids, sum] = [0, 0]
@@ -57,5 +62,12 @@ export const serve = (workload, before) => {
       return [f, key, value]
     })
   }))
+  for (const body of earlier) {
+    try {
+      handlers[body.type](body)
+    } catch {
+      // The request was refused then too.
+    }
+  }
   node.run()
 }

@@ -1,0 +1,115 @@
+import { afterAll, assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { readFileSync } from "node:fs"
+import { isClient } from "../../record/isClient.ts"
+import * as InProcessTest from "../../run/InProcessTest.ts"
+import * as TestOptions from "../../run/TestOptions.ts"
+import type { TestRecord } from "../../run/TestProgram.ts"
+import { judge } from "../../run/TestResult.ts"
+import { type WorkloadName, workloads } from "../../workloads/Workloads.ts"
+import { programNamed } from "../support/nodes/programs.ts"
+import { removeAll, write } from "../support/world/guests/programs.ts"
+
+afterAll(removeAll)
+
+const optionsOf = (seed: number) =>
+  TestOptions.make({ nodeCount: 1, concurrency: 2, rate: 200, timeLimit: "2 seconds", seed: String(seed) })
+
+const right = readFileSync(programNamed("single-node"), "utf8").replace(
+  'from "../',
+  `from "${programNamed("single-node")}/../../`
+)
+
+/** Runs the right node after some `earlier` requests. An `edit` of its source makes it wrong. */
+const run = (workload: WorkloadName, seed: number, earlier: ReadonlyArray<unknown>, [old, edited] = ["", ""]) => {
+  assert.include(right, old)
+  const source = `${right.replace(old, edited)}\nserve("${workload}", () => {}, ${JSON.stringify(earlier)})`
+  return InProcessTest.run({ program: write({ "node.mjs": source }) }, workloads[workload], optionsOf(seed))
+}
+
+const requestsOf = ({ journal }: TestRecord) =>
+  journal.flatMap(({ event, message }) => (event === "send" && isClient(message.src) ? [message.body] : [])).slice(1)
+
+const outcomeOf = (workload: WorkloadName, seed: number, record: TestRecord, hasRealFiles = true) => {
+  const { anomalies, valid } = judge(workload, optionsOf(seed), { ...record, hasRealFiles })
+  const isWithheld = `${anomalies[0]?.message}`.startsWith("n0 seems to have started with the files of an earlier test")
+  return valid ? "valid" : isWithheld ? "no verdict" : "invalid"
+}
+
+/** The outcomes of some seeds, with real files and without. A seed is valid if a write hides the mistake. */
+const outcomesOf = (
+  workload: WorkloadName,
+  seeds: Array<number>,
+  earlier: ReadonlyArray<unknown>,
+  edit?: [string, string]
+) =>
+  Effect.map(
+    Effect.forEach(seeds, (seed) => run(workload, seed, earlier, edit)),
+    (records) =>
+      [true, false].map((isReal) => records.map((record, at) => outcomeOf(workload, seeds[at]!, record, isReal)))
+  )
+
+const stateful = "broadcast g-set g-counter pn-counter kafka txn-rw-register txn-list-append lin-kv".split(" ")
+
+describe("a right node that starts with the data of an earlier run", () => {
+  it.effect.each(stateful as ReadonlyArray<WorkloadName>)("has no verdict in %s, if its files are real", (workload) =>
+    Effect.gen(function* () {
+      // A single register that was left at 0 looks like a placeholder, see below. Seed 1 leaves it so.
+      const earlier = requestsOf(yield* run(workload, workload === "lin-kv" ? 2 : 1, []))
+      const [onRealFiles, usual] = yield* outcomesOf(workload, [1, 2], earlier)
+      assert.include(usual, "invalid")
+      assert.deepStrictEqual(
+        onRealFiles,
+        usual!.map((outcome) => (outcome === "invalid" ? "no verdict" : outcome))
+      )
+    })
+  )
+})
+
+type Case = readonly [mistake: string, WorkloadName, old: string, edited: string]
+
+const lists = "[[], [], new Map(), {}]"
+
+describe("a wrong node on real files", () => {
+  it.effect.each<Case>([
+    ["begins with placeholders", "broadcast", lists, "[Array(10).fill(1000), [], new Map(), {}]"],
+    ["begins with negative placeholders", "g-set", lists, "[[], [-1, -2], new Map(), {}]"],
+    ["returns a constant list", "broadcast", "? { messages }", "? { messages: [1, 8, 72, 25] }"],
+    ["invents values later", "broadcast", "push(message)", "push(message, ...(message > 20 ? [message + 1000] : []))"],
+    ["invents a value for each value", "broadcast", "push(message)", "push(message, message + 1000)"],
+    ["counts from one", "g-counter", "[0, 0]", "[0, 1]"],
+    ["returns a constant total", "g-counter", "elements : sum", "elements : 1000"],
+    ["counts each addition many times", "g-counter", "sum += delta", "sum += 20 * delta"],
+    ["reads zero from a missing register", "txn-rw-register", "values.get(key) ?? null", "values.get(key) ?? 0"],
+    ["garbles writes", "txn-rw-register", 'f === "w" ? value :', 'f === "w" ? value + 1000 :'],
+    ["confuses registers", "txn-rw-register", "values.get(key) ?? null", "values.get(key ^ 1) ?? null"],
+    ["garbles records", "kafka", "push(msg)", "push(msg + 1000)"],
+    [
+      "has one log for all keys",
+      "kafka",
+      "const logs = {}",
+      "const all = [], logs = new Proxy({}, { get: () => all })"
+    ],
+    ["reads zero from a missing key", "lin-kv", 'throw new MaelstromError(20, "no such key")', "return 0"],
+    ["returns a constant value", "lin-kv", "{ value: valueOf(key) }", "{ value: 7 }"]
+  ])("stays invalid if it %s in %s", ([, workload, ...edit]) =>
+    Effect.gen(function* () {
+      const [onRealFiles, usual] = yield* outcomesOf(workload, [1, 2, 3], [], edit)
+      assert.include(usual, "invalid")
+      assert.deepStrictEqual(onRealFiles, usual)
+    })
+  )
+
+  it.effect.each<Case>([
+    ["loses a value", "broadcast", "void messages.push(message)", "void (message === 100 || messages.push(message))"],
+    ["invents a value", "broadcast", "push(message)", "push(message, ...(messages.length === 20 ? [1000] : []))"],
+    ["loses additions", "g-counter", "sum += delta", "sum += 0"],
+    ["garbles records", "kafka", "push(msg)", "push(msg + 1000)"]
+  ])("stays invalid if it has old data and also %s in %s", ([, workload, ...edit]) =>
+    Effect.gen(function* () {
+      const earlier = requestsOf(yield* run(workload, 1, [])).slice(0, workload === "broadcast" ? 20 : 400)
+      const record = yield* run(workload, 1, earlier, edit)
+      assert.strictEqual(outcomeOf(workload, 1, record), "invalid")
+    })
+  )
+})
