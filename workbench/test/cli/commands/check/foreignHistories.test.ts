@@ -28,7 +28,55 @@ const sum = "0\t:invoke\t:add\t125\n0\t:ok\t:add\t125\n1\t:invoke\t:read\tnil\n1
 const strictly = (text: string, ...args: ReadonlyArray<string>) =>
   check("counter.edn", text, "-w", "g-counter", "--strict", ...args)
 
+type Steps = ReadonlyArray<readonly [string, number, unknown]>
+
+/** What an invocation may say of the steps of an interactive transaction. */
+const beginnings: Record<string, (steps: Steps) => Steps> = {
+  "no step": () => [],
+  "the first step": (steps) => steps.slice(0, 1),
+  "a zero for each value": (steps) => steps.map(([f, key]) => [f, key, 0]),
+  "the value of another transaction": (steps) => steps.map(([f, key]) => [f, key, 1]),
+  "a step that is then omitted": (steps) => [...steps, [steps[1]![0], 2, 1]],
+  "another key": (steps) => steps.map(([f, , value]) => [f, 2, value])
+}
+
+/** Checks four serial transactions that each read and write a key. `states` are the numbers of writes that they see. */
+const interactive = (
+  workload: string,
+  begin: (steps: Steps) => Steps,
+  states: ReadonlyArray<number>,
+  second = "ok"
+) => {
+  const isList = workload === "txn-list-append"
+  const entries = states.flatMap((state, at) => {
+    const steps: Steps = [
+      ["r", 1, isList ? [1, 2, 3].slice(0, state) : state || null],
+      [isList ? "append" : "w", 1, at + 1]
+    ]
+    return [
+      { type: "invoke", process: at, f: "txn", value: begin(steps) },
+      { type: at === 1 ? second : "ok", process: at, f: "txn", value: steps }
+    ]
+  })
+  const flags = ["-w", workload, "--strict", "--consistency-models", "strict-serializable"]
+  return check("history.json", JSON.stringify(entries), ...flags)
+}
+
 layer(NodeServices.layer, { excludeTestServices: true })("glomers check", (it) => {
+  it.effect.each(Object.keys(beginnings))("judges the final steps of transactions whose invocations have %s", (known) =>
+    Effect.forEach(["txn-rw-register", "txn-list-append"], (workload) =>
+      Effect.gen(function* () {
+        for (const second of ["ok", "info"]) {
+          const serial = yield* interactive(workload, beginnings[known]!, [0, 1, 2, 3], second)
+          assert.strictEqual(serial.code, 0, serial.stdout + serial.stderr)
+        }
+        const stale = yield* interactive(workload, beginnings[known]!, [0, 1, 1, 1])
+        assert.strictEqual(stale.code, 1)
+        assert.notMatch(stale.stdout, /changed-|garbage-read/)
+      })
+    )
+  )
+
   it.effect("names the process and the failed addition that explains its read", () =>
     Effect.gen(function* () {
       const { code, stdout } = yield* strictly(counter("7 ok add 10", "7 fail add 2", "7 fail add 5", "8 ok read 15"))
