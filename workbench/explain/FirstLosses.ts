@@ -70,17 +70,22 @@ const firstLosses = (
   )
   /** For each value that has not been lost yet, the time at which each server first received it. */
   const open = new Map(values.map((value) => [value, new Map([[value.request.message.dest, arrival(value.request)]])]))
-  for (const traced of trace.messages.filter(isBetweenServers)) {
+  const faultOf = (traced: Traced): FaultInForce | undefined => {
+    const fate = trace.fateOf(traced)
+    return fate.kind === "lost" ? fate.fault : undefined
+  }
+  const all = trace.messages.filter(isBetweenServers)
+  for (const traced of all.slice(0, all.findLastIndex(faultOf) + 1)) {
     const { dest, src } = traced.message
-    for (const value of valuesIn(traced)) {
+    for (const value of open.size === 0 ? [] : valuesIn(traced)) {
       const since = open.get(value)
       if (since === undefined || (since.get(src) ?? Infinity) > traced.sent) {
         continue
       }
       since.set(dest, Math.min(since.get(dest) ?? Infinity, arrival(traced)))
-      const fate = trace.fateOf(traced)
-      if (fate.kind === "lost" && fate.fault !== undefined) {
-        faults.set(value, fate.fault)
+      const fault = faultOf(traced)
+      if (fault !== undefined) {
+        faults.set(value, fault)
         open.delete(value)
       }
     }

@@ -15,7 +15,7 @@ export const finder = <A extends Written>(
   { messages, requestOf }: Trace,
   all: ReadonlyArray<Written>
 ): ((traced: Traced, only?: A) => ReadonlySet<A>) => {
-  const byValue = Map.groupBy(values, ({ value }) => value)
+  const byValue = indexOf(values)
   const hasKeys = values.some(({ key }) => key !== undefined)
   const withoutValues = values.every(({ key }) => key !== undefined) ? undefined : fieldsWithoutValues(messages)
   const fitsColumns = columnFinder(messages, all)
@@ -23,19 +23,32 @@ export const finder = <A extends Written>(
     const body = bodyOf(traced)
     // A reply is about the key of its request.
     const about = body.at("key") ?? (hasKeys ? decode(requestOf(traced)?.message.body ?? {}).at("key") : undefined)
-    const isAt = (path: ReadonlyArray<Step>, { hasOffset, key }: Written): boolean =>
-      (key === undefined
-        ? !withoutValues?.has(fieldOf(body, path))
-        : isNear(path, untyped(key), about) && fitsColumns(body, path, untyped(key))) &&
+    const isAt = (path: ReadonlyArray<Step>, key: string | undefined, { hasOffset }: Written): boolean =>
+      (key === undefined ? !withoutValues?.has(fieldOf(body, path)) : fitsColumns(body, path, key)) &&
       !(hasOffset && (isOffset(path) || isInOtherLog(path, untyped(key))))
     const found = new Set<A>()
+    const sought = only === undefined ? byValue : indexOf([only])
+    const see = (value: unknown, path: ReadonlyArray<Step>): void => {
+      const byKey = sought.get(value)
+      for (const key of byKey === undefined ? [] : [undefined, ...(hasKeys ? keysNear(path, about) : [])]) {
+        byKey!.get(key)?.forEach((each) => !found.has(each) && isAt(path, key, each) && found.add(each))
+      }
+    }
     if (body.type !== "error") {
-      const sought = only === undefined ? byValue : new Map([[only.value, [only]]])
-      visit(body, (value, path) => sought.get(value)?.forEach((each) => isAt(path, each) && found.add(each)))
+      visit(body, see)
     }
     return found
   }
 }
+
+/** Indexes writes by value and then by key, because a test writes the same numbers to all its keys. */
+const indexOf = <A extends Written>(writes: ReadonlyArray<A>) =>
+  new Map(
+    Array.from(
+      Map.groupBy(writes, ({ value }) => value),
+      ([value, alike]) => [value, Map.groupBy(alike, ({ key }) => (key === undefined ? key : untyped(key)))]
+    )
+  )
 
 /**
  * Finds the texts of a message that may stand for a value: the keys of objects, as in a set that Go prints as a map,
@@ -50,7 +63,7 @@ export const textsWith = (
   const about = key === undefined ? undefined : (body.at("key") ?? bodyOf(requestOf(traced) ?? traced).at("key"))
   const found: Array<string> = []
   const add = (text: string, path: ReadonlyArray<Step>): void => {
-    if (key === undefined || (path.length > 0 && isNear(path, untyped(key), about))) {
+    if (key === undefined || (path.length > 0 && keysNear(path, about).includes(untyped(key)))) {
       found.push(`${fieldOf(body, path)} ${fingerprint(text)}`)
     }
   }
@@ -76,15 +89,12 @@ const numbersIn = (text: string): ReadonlyArray<string> =>
 const columnFinder = (messages: ReadonlyArray<Traced>, all: ReadonlyArray<Written>) => {
   const writes = new Set(all.map(({ key, value }) => pairOf(key, value)))
   const known = new Map<string, ReadonlyArray<{ readonly key: number; readonly value: number }>>()
+  const firstRows = rowSampler(messages)
 
   const columnsOf = (shape: string, places: ReadonlyArray<number>) => {
-    const rows = new Set<ReadonlyArray<unknown>>()
-    for (let at = 0; at < messages.length && rows.size < sampledRows; at++) {
-      const body = bodyOf(messages[at]!)
-      visit(body, (_, path) => shapeOf(body, path) === shape && rows.add(rowOf(path)))
-    }
+    const rows = firstRows(shape)
     const countOf = (key: number, value: number) =>
-      [...rows].filter((row) => writes.has(pairOf(row[key], row[value]))).length
+      rows.filter((row) => writes.has(pairOf(row[key], row[value]))).length
     const columns = places.flatMap((value) =>
       places.slice(0, value).map((key) => ({ key, value, count: countOf(key, value) }))
     )
@@ -102,6 +112,28 @@ const columnFinder = (messages: ReadonlyArray<Traced>, all: ReadonlyArray<Writte
   }
 }
 
+/** Returns a function that finds the first rows of a shape. All shapes share one pass, which goes only as far as needed. */
+const rowSampler = (messages: ReadonlyArray<Traced>): ((shape: string) => ReadonlyArray<ReadonlyArray<unknown>>) => {
+  const byShape = new Map<string, Array<ReadonlyArray<unknown>>>()
+  const rowsOf = (shape: string) => getOrInsert(byShape, shape, () => [])
+  let next = 0
+  return (sought) => {
+    while (next < messages.length && rowsOf(sought).length < sampledRows) {
+      const body = bodyOf(messages[next++]!)
+      let last: ReadonlyArray<unknown> | undefined
+      visit(body, (_, path) => {
+        const row = rowOf(path)
+        const shape = row === last ? undefined : shapeOf(body, path)
+        if (shape !== undefined && rowsOf(shape).length < sampledRows) {
+          rowsOf(shape).push(row)
+        }
+        last = row
+      })
+    }
+    return rowsOf(sought)
+  }
+}
+
 const sampledRows = 200
 
 const pairOf = (key: unknown, value: unknown): string => `${untyped(key)} ${untyped(value)}`
@@ -112,10 +144,13 @@ const rowOf = (path: ReadonlyArray<Step>): ReadonlyArray<unknown> => {
   return Array.isArray(row) && Array.isArray(path.at(-2)?.within) ? row : []
 }
 
-/** Identifies a kind of row by field and length. Undefined for a pair, which is unambiguous, and for a long list. */
+/**
+ * Identifies a kind of row by field and length. Numbers in a field's name are ids, such as those of a backlog's entries.
+ * Undefined for a pair, which is unambiguous, and for a long list.
+ */
 const shapeOf = (body: Decoded, path: ReadonlyArray<Step>): string | undefined => {
   const { length } = rowOf(path)
-  return length > 2 && length <= 8 ? `${fieldOf(body, path)} ${length}` : undefined
+  return length > 2 && length <= 8 ? `${fieldOf(body, path).replaceAll(/\d+/g, "")} ${length}` : undefined
 }
 
 /**
@@ -161,7 +196,12 @@ const fieldOf = ({ type }: Decoded, path: ReadonlyArray<Step>): string =>
   [type, ...path.map(({ name, within }) => (Array.isArray(within) ? "" : name))].join(".")
 
 /** A list or object on the path to a value, and the key or index at which the path continues. */
-type Step = { readonly within: object; name: string | number }
+interface Step {
+  readonly within: object
+  name: string | number
+  /** The result of {@link keyIndexesOf} for a list, once it was needed. */
+  keyIndexes?: ReadonlyMap<string, number>
+}
 
 /**
  * Visits all primitive values in a body, except for the fields that every message has. A message can have thousands of
@@ -206,40 +246,39 @@ const isInOtherLog = (path: ReadonlyArray<Step>, key: string): boolean => {
 }
 
 /**
- * Whether a value belongs to a key. The closest object that has a field for keys decides, or else the key that the
+ * The keys to which a value may belong. The closest object that has a field for keys decides, or else the key that the
  * message is `about`. Otherwise the key must be the name of an object that contains the value, or a value beside it. In
  * a list, the key must come first, and a field that is a plain list of numbers is taken to hold no key.
  */
-const isNear = (path: ReadonlyArray<Step>, key: string, about: unknown): boolean => {
+const keysNear = (path: ReadonlyArray<Step>, about: unknown): ReadonlyArray<string> => {
   const { name: field, within: parent } = path.at(-1)!
   const isInOtherField = () => outlineOf(parent).hasValueField && !isValueField(String(field))
   if (!Array.isArray(parent) && (isKeyField(String(field)) || isInOtherField())) {
-    return false
+    return []
   }
   const named = path.findLast(({ within }) => !Array.isArray(within) && outlineOf(within).keys.length > 0)
   if (named !== undefined) {
-    return outlineOf(named.within).keys.includes(key)
+    return outlineOf(named.within).keys
   }
   if (about !== undefined) {
-    return untyped(about) === key
+    return [untyped(about)]
   }
-  return path.some(({ name, within }, depth) => {
+  const keys: Array<string> = []
+  path.forEach((step, depth) => {
+    const { name, within } = step
     if (!Array.isArray(within)) {
-      return (
-        name === key ||
-        (outlineOf(within)
-          .names.get(key)
-          ?.some((other) => other !== name) ??
-          false)
-      )
+      keys.push(String(name))
+      outlineOf(within).names.forEach((names, key) => names.some((other) => other !== name) && keys.push(key))
+    } else if (name !== 0) {
+      step.keyIndexes ??= keyIndexesOf(within, path[depth - 1])
+      step.keyIndexes.forEach((at, key) => at < Number(name) && keys.push(key))
     }
-    const mayHoldKey = Array.isArray(path[depth - 1]?.within) || !within.every(Predicate.isNumber)
-    return mayHoldKey && (firstIndexes(within).get(key) ?? Infinity) < Number(name)
   })
+  return keys
 }
 
 /**
- * What {@link isNear} needs of an object. The object may be a whole database, so it is read once for all its values.
+ * What {@link keysNear} needs of an object. The object may be a whole database, so it is read once for all its values.
  *
  * - `keys`: the values of its fields for keys.
  * - `names`: for each primitive value, the names of its fields, except for fields that are named by a number.
@@ -257,12 +296,14 @@ const outlineOf = Function.memoize((within: object) => {
   return outline
 })
 
-/** The first index of each primitive value in a list. */
-const firstIndexes = Function.memoize((list: ReadonlyArray<unknown>): ReadonlyMap<string, number> => {
+/** The first index of each primitive value in a list. Empty for a field that is a plain list of numbers. */
+const keyIndexesOf = (list: ReadonlyArray<unknown>, outer: Step | undefined): ReadonlyMap<string, number> => {
   const indexes = new Map<string, number>()
-  list.forEach((value, at) => Predicate.isObjectOrArray(value) || getOrInsert(indexes, untyped(value), () => at))
+  if (Array.isArray(outer?.within) || !list.every(Predicate.isNumber)) {
+    list.forEach((value, at) => Predicate.isObjectOrArray(value) || getOrInsert(indexes, untyped(value), () => at))
+  }
   return indexes
-})
+}
 
 const isKeyField = (name: string): boolean => /^(key|k)$/i.test(name)
 

@@ -32,8 +32,9 @@ export const restoreAccesses = ({ messages, requestOf }: Trace): ReadonlyArray<A
 /** Whether a store's reply says that a write or a cas succeeded. */
 export const confirmsWrite = (reply: Traced): boolean => ["cas_ok", "write_ok"].includes(bodyOf(reply).type)
 
-/** The value that a write or a cas asks a store to set. */
-export const writtenValue = (write: Traced): unknown => bodyOf(write).at(bodyOf(write).type === "cas" ? "to" : "value")
+/** The value that a write or a cas asks a store to set. A store takes a missing value for null. */
+export const writtenValue = (write: Traced): unknown =>
+  bodyOf(write).at(bodyOf(write).type === "cas" ? "to" : "value") ?? null
 
 /** Whether a write is a cas from a value to the same value. */
 const isConfirmation = (write: Traced): boolean =>

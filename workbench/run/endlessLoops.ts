@@ -6,7 +6,7 @@ import type { Anomaly } from "../checkers/Verdict.ts"
 import { truncate } from "../data/DisplayText.ts"
 import { getOrInsert } from "../data/MultiMap.ts"
 import { firstFinal } from "../record/firstFinal.ts"
-import { isClientOperation } from "../record/History.ts"
+import { invocations, isClientOperation } from "../record/History.ts"
 import { isClient } from "../record/isClient.ts"
 import type { Journal, JournalEntry } from "../record/Journal.ts"
 import { bodyOf, contentOf, isShort } from "../record/Trace.ts"
@@ -15,7 +15,7 @@ import type { TestRecord } from "./TestProgram.ts"
 /** At most one loop between the nodes, and one with a store. */
 export const endlessLoops = (record: TestRecord, nodes: ReadonlySet<string>): ReadonlyArray<Anomaly> => {
   const ending = lastSecond(record)
-  const fast = circulating(ending, nodes)
+  const fast = circulating(record, ending, nodes)
   const betweenNodes = fast.length > 0 ? fast : forwardedForever(record.journal, ending, nodes)
   return [...betweenNodes, ...refusedForever(record.journal, ending, nodes)]
 }
@@ -38,7 +38,7 @@ const lastSecond = ({ history, journal, originNanos }: TestRecord): Journal => {
  * to do. Both limits must be exceeded, so gossip every 10 ms passes, and so do many values that are each sent every
  * 100 ms. Replies are not counted, since those to different requests may be equal.
  */
-const circulating = (ending: Journal, nodes: ReadonlySet<string>): ReadonlyArray<Anomaly> => {
+const circulating = (record: TestRecord, ending: Journal, nodes: ReadonlySet<string>): ReadonlyArray<Anomaly> => {
   const sent = ending.filter(
     ({ event, message: { dest, src } }) => event === "send" && nodes.has(src) && nodes.has(dest)
   )
@@ -46,14 +46,31 @@ const circulating = (ending: Journal, nodes: ReadonlySet<string>): ReadonlyArray
     .filter((link) => link.length > maxOnLink)
     .map((link) => link.filter((entry) => bodyOf(entry).inReplyTo === undefined))
     .filter((link) => link.length > maxOnLink)
-    .flatMap((link) => Array.from(Map.groupBy(link, contentOf)))
+    .map((link) => [...Map.groupBy(link, contentOf)].filter(([, alike]) => alike.length > maxAlike))
+    .filter((repeated) => repeated.length > 0 && !areOfOperations(new Map(repeated), record))
+    .flat()
     .toSorted(([, left], [, right]) => right.length - left.length)
-  if (most === undefined || most[1].length <= maxAlike) {
+  if (most === undefined) {
     return []
   }
   const [content, alike] = most
   const { dest, src } = alike[0]!.message
   return [found({ kind: "circulating-message", src, dest, content: truncate(content, 120), count: alike.length })]
+}
+
+/**
+ * Whether the equal messages of a link, grouped by content, may be different requests: most of them were answered, and
+ * the whole run has no more answers to such requests than operations. A node that ignores answers soon gets more.
+ */
+const areOfOperations = (repeated: ReadonlyMap<string, Journal>, { history, journal }: TestRecord): boolean => {
+  const late = [...repeated.values()].flat()
+  const { dest, src } = late[0]!.message
+  const sent = (from: string, to: string) =>
+    journal.filter(({ event, message }) => event === "send" && message.src === from && message.dest === to)
+  const answered = new Set(sent(dest, src).flatMap((reply) => bodyOf(reply).inReplyTo ?? []))
+  const isAnswered = (request: JournalEntry) => answered.has(bodyOf(request).id ?? "")
+  const answeredAlike = () => sent(src, dest).filter((each) => isAnswered(each) && repeated.has(contentOf(each)))
+  return 2 * late.filter(isAnswered).length > late.length && answeredAlike().length <= invocations(history).length
 }
 
 /** How many messages an idle node may send to another node in a second, and how many of them may be equal. */

@@ -43,6 +43,27 @@ describe("a store", () => {
   )
 
   it.each([
+    { values: [null], idle: 0 },
+    { values: [undefined], idle: 0 },
+    { values: [0, null], idle: 0 },
+    { values: [null, null], idle: 1 },
+    { values: [null, undefined], idle: 1 }
+  ])("has $idle writes without a change among $values", ({ idle, values }) => {
+    const { ask, call, explain } = script("g-counter")
+    const first = call(0, { type: "read" }, null, { value: 8 }, 8)
+    const second = call(0, { type: "read" }, null, { value: 7 }, 7, {}, () =>
+      values.forEach((value) => ask("n0", "seq-kv", { type: "write", key: "mark", value }, { type: "write_ok" }))
+    )
+    const { explanation } = explain({ kind: "went-back", node: "n0", before: 8, returned: 7 }, [first, second])
+    const writes = explanation!.steps.filter(({ message }) => message?.type === "write")
+    assert.isNotEmpty(writes)
+    assert.lengthOf(
+      writes.filter(({ notes }) => /NO CHANGE/.test(`${notes}`)),
+      idle
+    )
+  })
+
+  it.each([
     { written: 7, cause: "blind-write" },
     { written: 9, cause: undefined }
   ])("gives the cause $cause for a total that went back if $written replaced 8", ({ cause, written }) => {

@@ -17,6 +17,27 @@ it("a message with a whole database is read only a few times, however many of it
   assert.isBelow(reads, 3 * 300)
 })
 
+it.each([(id: number) => `${id}`, (id: number) => `id-${"x".repeat(id)}`])(
+  "a growing backlog is read only a few times, although each of its entries has another name: %#",
+  (nameOf) => {
+    const writes = Array.from({ length: 40 }, (_, key) => ({ key, value: 100 + key }))
+    let reads = 0
+    const journal = writes.map((_, id) => {
+      const entries = writes.slice(0, id + 1).map(({ key, value }) => [nameOf(key), [["w", key, value]]])
+      const backlog = new Proxy(Object.fromEntries(entries), { ownKeys: (all) => (reads++, Reflect.ownKeys(all)) })
+      const message = { id, src: "n0", dest: "n1", body: { type: "backlog", backlog } }
+      return { timeNanos: 0, event: "send", message, size: 1 }
+    })
+    const trace = Trace.make({ journal: journal as never })
+    const valuesIn = finder(writes, trace, writes)
+    assert.deepStrictEqual(
+      trace.messages.map((each) => valuesIn(each).size),
+      writes.map((_, id) => id + 1)
+    )
+    assert.isAtMost(reads, 3 * journal.length)
+  }
+)
+
 it.each([
   { fields: { key: "9", msg: "2" }, hasOffset: true, count: 1 },
   { fields: { key: "8", msg: "2" }, hasOffset: true, count: 0 },
