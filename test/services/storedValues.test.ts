@@ -1,6 +1,6 @@
 /** What a cluster does with values that its schemas cannot write, cannot read, or read back differently. */
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Effect, HashSet, Layer, Option, Schema, SchemaTransformation } from "effect"
+import { Array, Effect, HashSet, Layer, Option, Result, Schema, SchemaTransformation } from "effect"
 import { TestClock } from "effect/testing"
 import { Rpc, Rpcs } from "../../src/index.ts"
 import { Flush, Replicated, Topology } from "../../src/replication.ts"
@@ -124,8 +124,9 @@ describe("a node of Raft", () => {
         },
         3
       )
-      assert.isUndefined(yield* snapshot)
-      const snapshots = yield* Effect.forEach([1, 2, 3], (command) => Effect.andThen(apply(command), snapshot))
+      const take = snapshot(Result.succeed)
+      assert.isUndefined(yield* take)
+      const snapshots = yield* Effect.forEach([1, 2, 3], (command) => Effect.andThen(apply(command), take))
       assert.deepStrictEqual(snapshots, [undefined, undefined, [3]])
     }).pipe(Effect.provide(LogRecorder.make().layer))
   )

@@ -9,6 +9,7 @@
  */
 import type { NodeId } from "../../protocol/NodeId.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
+import * as LogCapacity from "../storage/LogCapacity.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type * as RaftMessage from "./RaftMessage.ts"
 import * as Rounds from "./Rounds.ts"
@@ -28,8 +29,12 @@ export const sendQueued = (server: Server): void => {
     if (isWindowFull(server)) {
       break
     }
-    outgoing.queued.delete(number)
     const next = pending.get(number)
+    // A leader's own command stays in the queue until it fits, so its client learns that it was never applied.
+    if (leader === settings.self && next !== undefined && !LogCapacity.fits(server.journal, next.command)) {
+      break
+    }
+    outgoing.queued.delete(number)
     if (next !== undefined) {
       outgoing.sent += next.characters
       next.sentUpTo = outgoing.sent
@@ -100,8 +105,8 @@ export const maxCheapCharacters: number = 2_048
 // The leader's side
 
 /**
- * Appends the proposed commands that the log lacks. They are ignored if this server does not lead, or has too many
- * uncommitted commands, in which case the proposing node sends them again.
+ * Appends the proposed commands that the log lacks. They are ignored if this server does not lead, has too many
+ * uncommitted commands, or has no room in its journal. The proposing node then sends them again.
  */
 export const onPropose = (server: Server, proposals: ReadonlyArray<RaftMessage.Proposal>): void => {
   const { log, role, sessions, settings, term } = server
@@ -112,12 +117,16 @@ export const onPropose = (server: Server, proposals: ReadonlyArray<RaftMessage.P
   for (const proposal of proposals) {
     const { command, request } = proposal
     const name = Sessions.nameOf(request)
-    const isKnown = role.unapplied.has(name) || Sessions.isDone(sessions, request)
-    if (!isKnown && role.unapplied.size < settings.maxUncommitted) {
-      role.unapplied.set(name, proposal)
-      entries.push({ term, command, request })
-    } else if (!isKnown) {
+    if (role.unapplied.has(name) || Sessions.isDone(sessions, request)) {
+      continue
+    }
+    if (role.unapplied.size >= settings.maxUncommitted) {
       settings.limits.reached("raftUncommitted")
+    } else if (LogCapacity.fits(server.journal, command)) {
+      const entry = { term, command, request }
+      role.unapplied.set(name, proposal)
+      entries.push(entry)
+      server.journal = { ...server.journal, used: server.journal.used + LogCapacity.heapBytesOf(entry) }
     }
   }
   if (entries.length > 0) {

@@ -11,6 +11,7 @@ import type { NodeLimits } from "../shared/NodeLimits.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import type { Incarnation } from "../shared/Incarnation.ts"
 import { invariant } from "../shared/invariant.ts"
+import { unbounded, type Usage } from "../storage/LogCapacity.ts"
 import type { Persistent, Snapshot } from "./Persistent.ts"
 import type { Progress } from "./Progress.ts"
 import type { Action, Timer } from "./RaftEvent.ts"
@@ -27,6 +28,10 @@ export interface Server extends Persistent {
 
   /** The time of the current step, in milliseconds since an arbitrary moment. */
   now: number
+  /** How full the node's journal is, including the commands that the current step has appended. */
+  journal: Usage
+  /** Since when the journal has needed a snapshot in order to keep its room. */
+  crowdedAt: number | undefined
   /** The actions that the current step has emitted so far. */
   actions: Array<Action>
   /** The timers that are running. */
@@ -145,6 +150,8 @@ export const make = (settings: Settings, persistent: Persistent, incarnation: In
   peers: settings.nodeIds.filter((id) => id !== settings.self),
   self: settings.nodeIds.indexOf(settings.self),
   now: Number.NEGATIVE_INFINITY,
+  journal: unbounded,
+  crowdedAt: undefined,
   actions: [],
   timers: new Set(),
   commit: persistent.snapshot.lastIncluded.index,

@@ -3,6 +3,7 @@ import type { Schema } from "effect"
 import { estimateLength } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
+import * as LogCapacity from "../storage/LogCapacity.ts"
 import * as Commands from "./Commands.ts"
 import * as Persistent from "./Persistent.ts"
 import { isSmallState } from "../shared/NodeLimits.ts"
@@ -22,6 +23,9 @@ import * as Sessions from "./Sessions.ts"
  */
 export const takeIfDue = (server: Server): void => {
   const { applied, appliedCharacters, settings, snapshot, snapshotCharacters } = server
+  if (mustMakeRoom(server)) {
+    return emit(server, { _tag: "TakeSnapshot" })
+  }
   const { limits, snapshotAfter } = settings
   const growth = isSmallState(limits, snapshot.elements.length) ? 0 : 2
   const isLong = applied - snapshot.lastIncluded.index >= Math.max(snapshotAfter, growth * snapshot.elements.length)
@@ -35,6 +39,17 @@ export const takeIfDue = (server: Server): void => {
   }
 }
 
+/** Whether the journal is running out of room. A peer that is catching up delays that snapshot by an election timeout. */
+const mustMakeRoom = (server: Server): boolean => {
+  const { applied, journal, now, settings, snapshot } = server
+  if (applied === snapshot.lastIncluded.index || !LogCapacity.isCrowded(journal)) {
+    server.crowdedAt = undefined
+    return false
+  }
+  server.crowdedAt ??= now
+  return !isPeerCatchingUp(server) || now - server.crowdedAt >= settings.electionMillis
+}
+
 /** Whether a peer that still answers has not been sent all applied entries. */
 const isPeerCatchingUp = (server: Server): boolean => answeringPeers(server).some(({ next }) => next <= server.applied)
 
@@ -46,7 +61,7 @@ const answeringPeers = (server: Server): ReadonlyArray<Progress.Progress> =>
 export const onSnapshotTaken = (server: Server, elements: ReadonlyArray<Schema.Json>): void => {
   const { applied, log, sessions } = server
   adopt(server, { lastIncluded: RaftLog.positionAt(log, applied), sessions: Sessions.take(sessions), elements })
-  RaftLog.compact(log, Math.min(lastToDrop(server), ...lastAcknowledged(server)))
+  RaftLog.compact(log, withinJournal(server, Math.min(lastToDrop(server), ...lastAcknowledged(server))))
   checkpoint(server)
 }
 
@@ -59,14 +74,8 @@ const adopt = (server: Server, snapshot: Persistent.Snapshot): void => {
 /** The index up to which to compact. Up to half of each limit stays in the log, for peers that are slightly behind. */
 const lastToDrop = ({ applied, log, settings }: Server): number => {
   const lowest = Math.max(log.base.index, applied - Math.floor(settings.snapshotAfter / 2))
-  let room = settings.limits.journalCharacters / 2
-  for (let index = applied; index > lowest; index--) {
-    room -= RaftLog.charactersIn(RaftLog.at(log, index).command)
-    if (room < 0) {
-      return index
-    }
-  }
-  return lowest
+  const room = settings.limits.journalCharacters / 2
+  return lastBeyond(log, [lowest, applied], room, ({ command }) => RaftLog.charactersIn(command))
 }
 
 /**
@@ -77,6 +86,27 @@ const lastAcknowledged = (server: Server): ReadonlyArray<number> =>
   answeringPeers(server)
     .filter(({ next }) => next > server.applied)
     .map(({ match }) => Math.max(match, server.log.base.index))
+
+/** Raises the index up to which to compact, until the applied entries that stay take a small share of the journal. */
+const withinJournal = ({ applied, journal, log }: Server, lowest: number): number =>
+  lastBeyond(log, [lowest, applied], journal.capacity / 16, LogCapacity.heapBytesOf)
+
+/** The highest index above `lowest` whose entry and all later entries up to `highest` exceed `room`, or else `lowest`. */
+const lastBeyond = (
+  log: RaftLog.RaftLog,
+  [lowest, highest]: readonly [number, number],
+  room: number,
+  sizeOf: (entry: RaftLog.Entry) => number
+): number => {
+  let size = 0
+  for (let index = highest; index > lowest; index--) {
+    size += sizeOf(RaftLog.at(log, index))
+    if (size > room) {
+      return index
+    }
+  }
+  return lowest
+}
 
 /** Replaces everything on the disk by the current state. */
 export const checkpoint = (server: Server): void =>

@@ -67,6 +67,9 @@ const reporting = (storage: Storage["Service"]): Storage["Service"] => {
           },
           get size() {
             return log.size ?? 0
+          },
+          get heapBytes() {
+            return log.heapBytes ?? 0
           }
         }
       }))

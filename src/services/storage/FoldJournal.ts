@@ -5,9 +5,10 @@ import * as Journal from "./Journal.ts"
 import type { Storage } from "./Storage.ts"
 import type { StorageError } from "./StorageError.ts"
 
-export interface FoldJournal<Item> extends Pick<Journal.Journal<unknown>, "admitUnsafe" | "sync"> {
-  /** Passes an item to `apply` as a restart would read it, and appends it. Appends nothing if either step throws. */
-  appendUnsafe(item: Item, apply: (stored: Item) => void): void
+export interface FoldJournal<Item>
+  extends
+    Pick<Journal.Journal<Schema.Json>, "appendUnsafe" | "refusalUnsafe" | "sync">,
+    Pick<FoldCodec.ItemCodec<Item>, "writeOrThrow"> {
   /** Replaces all records by the items of `compact`, if the journal has grown long. */
   compactIfDueUnsafe(compact: () => ReadonlyArray<Item>): void
 }
@@ -28,20 +29,15 @@ export const open = Effect.fnUntraced(function* <Item>(
   for (const warning of records.flatMap((json, index) => items.warningsOf(json, recovered[index]!))) {
     yield* Effect.logWarning(warning)
   }
-  const journal = yield* Journal.make(log)
+  const journal = yield* Journal.make(name, log)
   return {
     recovered,
     journal: {
-      admitUnsafe: journal.admitUnsafe,
-      sync: journal.sync,
-      appendUnsafe: (item, apply) => {
-        const { json, value } = items.writeOrThrow(item)
-        apply(value)
-        journal.appendUnsafe(json)
-      },
+      ...journal,
+      writeOrThrow: items.writeOrThrow,
       compactIfDueUnsafe: (compact) => {
         if (journal.isCheckpointDue()) {
-          Result.match(snapshots.encode(compact()), {
+          Result.match(Result.flatMap(snapshots.encode(compact()), journal.unlessTooLarge), {
             onSuccess: (json) => journal.checkpointUnsafe(json),
             onFailure: journal.postponeUnsafe
           })

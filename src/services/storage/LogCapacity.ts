@@ -1,54 +1,88 @@
 /**
  * Bounds a log by the memory that its node needs to read it back. A starting node holds all records of a log at once,
  * so a log can outgrow the heap although the running node's state is small.
+ *
+ * One measure, {@link heapBytesOf}, decides both when a journal needs a checkpoint and when it is full. So a journal
+ * takes every record for as long as its state and that record each need at most a quarter of the capacity.
  */
-import { Context } from "effect"
-import { sizeOf } from "../../protocol/JsonText.ts"
-import { StorageError } from "./StorageError.ts"
+import { Context, Predicate } from "effect"
+import * as HeapLimit from "./HeapLimit.ts"
 
 /** The bytes of memory that the records of one log may need. By default it follows the limit of the process's heap. */
 export const LogCapacity = Context.Reference<number>("glomers/services/LogCapacity", {
   // A browser has no `process`, and its disks are simulated.
-  defaultValue: () => (globalThis.process === undefined ? Infinity : capacityOf(process))
+  defaultValue: () => (globalThis.process === undefined ? Infinity : capacityOf(HeapLimit.of(process)))
 })
 
-/** The default capacity in a process. The heap of Bun has no limit, and Node before 20.16 cannot tell its limit. */
-export const capacityOf = (
-  runtime: Pick<NodeJS.Process, "env" | "execArgv"> & Partial<Pick<NodeJS.Process, "getBuiltinModule" | "versions">>
-): number => {
-  const limit = runtime.getBuiltinModule?.("node:v8").getHeapStatistics().heap_size_limit
-  if (limit === undefined || runtime.versions?.["bun"] !== undefined) {
-    return Infinity
-  }
-  // The limit includes V8's spaces for new objects. They are a tenth at most, unless a flag has made the heap small.
-  const flags = [runtime.env["NODE_OPTIONS"], ...runtime.execArgv].join(" ")
-  const mebibytes = Number(/.*--max[-_]old[-_]space[-_]size=(\d+)/.exec(flags)?.[1])
-  const oldSpace = mebibytes > 0 ? mebibytes * 2 ** 20 : limit * 0.9
-  return Math.max(oldSpace - programBytes, oldSpace / 4) * shareOfHeap
-}
+/** The capacity of a log in a heap of this many bytes. */
+export const capacityOf = (heap: number): number => Math.max(heap - programBytes, heap / 4) * shareOfHeap
 
 /** The part of the heap that belongs to the program itself. */
 const programBytes = 32 << 20
 
-/** The rest of the heap is left for requests, and for errors of the estimate. */
+/** The rest of the heap is left for requests, for the reserve of {@link withReserve}, and for errors of the estimate. */
 const shareOfHeap = 0.75
 
 /**
- * Estimates the memory that a node needs for records, whose JSON texts are joined by commas. Strings count twice,
- * because the next checkpoint copies them. Each value exists as JSON, as its schema decodes it, and in the state.
+ * Estimates the memory that a node needs for some JSON. Strings count twice, because the next checkpoint copies them.
+ * Each value exists as JSON, as its schema decodes it, and in the state.
  */
-export const heapBytesOf = (text: string): number =>
-  text === "" ? 0 : text.length * (hasWideCharacter.test(text) ? 4 : 2) + sizeOf(text).values * bytesPerValue
+export const heapBytesOf = (json: unknown): number => {
+  let bytes = 0
+  // A list takes the place of recursion, so that no stored value is too deep.
+  for (const waiting = [json]; waiting.length > 0; bytes += bytesPerValue) {
+    const value = waiting.pop()
+    if (typeof value === "string") {
+      bytes += bytesOfText(value)
+    } else if (Array.isArray(value)) {
+      value.forEach((item) => waiting.push(item))
+    } else if (Predicate.isObject(value)) {
+      for (const key of Object.keys(value)) {
+        bytes += bytesOfText(key)
+        waiting.push(value[key])
+      }
+    }
+  }
+  return bytes
+}
 
 const bytesPerValue = 128
 
-/** V8 stores a string in two bytes a character if it has such a character. */
+/** V8 stores a string in two bytes a character if it has a character beyond Latin-1. */
+const bytesOfText = (text: string): number => text.length * (hasWideCharacter.test(text) ? 4 : 2)
+
 const hasWideCharacter = /[\u0100-\uffff]/
 
-/** The error of a write that would make a log too large. */
-export const full = (path: string): StorageError =>
-  new StorageError({
-    text:
-      `${path} is full: with more records, this node could not read it at its next start. ` +
-      "Restart the node with a larger heap, by NODE_OPTIONS=--max-old-space-size=<MiB>"
-  })
+/** The memory that a journal may need, and that it needs now. */
+export interface Usage {
+  readonly capacity: number
+  /** The memory for all records, including those that are not on the disk yet. */
+  readonly used: number
+  /** The part of `used` that a further checkpoint is not expected to free: the state in the last checkpoint. */
+  readonly kept: number
+}
+
+/** The usage of a node without a journal. */
+export const unbounded: Usage = { capacity: Infinity, used: 0, kept: 0 }
+
+/** Whether a journal has room for this JSON. */
+export const fits = ({ capacity, used }: Usage, json: unknown): boolean => used + heapBytesOf(json) <= capacity
+
+/**
+ * Whether a journal needs a checkpoint in order to keep its room. It must have grown by a share of the capacity, so a
+ * state that is too large is not written again for every record. That share is smaller once the reserve is in use.
+ */
+export const isCrowded = ({ capacity, kept, used }: Usage): boolean =>
+  used >= capacity / 2 && used - kept >= capacity / (used > capacity ? 16 : 4)
+
+/**
+ * The limit of a journal's file, which needed `opened` bytes at the node's start. A full journal refuses the writes of
+ * clients, but still stores the records of its peers, and the votes without which Raft cannot take a snapshot.
+ */
+export const withReserve = (capacity: number, opened: number): number =>
+  Math.max(capacity + capacity / 8, opened + capacity / 64)
+
+/** Says why a log takes no further record. */
+export const isFull = (file: string): string =>
+  `${file} is full: with more records, this node could not read it at its next start. ` +
+  "Restart the node with a larger heap, by NODE_OPTIONS=--max-old-space-size=<MiB>"

@@ -1,6 +1,5 @@
 /** Reads the file of a log in pieces, because Node refuses to read more than 2 GiB at once. */
 import { Bytes, Effect, FileSystem, Option, type PlatformError, Result, type Schema, Stream } from "effect"
-import { heapBytesOf } from "./LogCapacity.ts"
 import * as LogFormat from "./LogFormat.ts"
 import { StorageError } from "./StorageError.ts"
 import * as StoredFormat from "./StoredFormat.ts"
@@ -12,8 +11,6 @@ export interface Contents {
   readonly records: ReadonlyArray<Schema.Json>
   /** The number of bytes in the intact frames at the start of the file. */
   readonly goodBytes: number
-  /** The memory that those frames need, see `LogCapacity`. */
-  readonly heapBytes: number
   /** The last intact frame, unless it is a seal, the empty frame that marks the last write as synced. */
   readonly unsealed: Uint8Array | undefined
   /** The bytes after the intact frames, which are a torn write. */
@@ -55,7 +52,7 @@ export interface Damage {
 export const makeDecoder = (): Decoder => {
   const records: Array<Schema.Json> = []
   const olderFrames: Array<Uint8Array> = []
-  let [length, goodBytes, heapBytes] = [0, 0, 0]
+  let [length, goodBytes] = [0, 0]
   let format: Contents["format"]
   let unsealed: Contents["unsealed"]
   /** The bytes after the intact frames. */
@@ -69,8 +66,6 @@ export const makeDecoder = (): Decoder => {
     format = Option.getOrElse(header, () => format)
     const added = Option.isSome(header) ? frame.records.slice(1) : frame.records
     added.forEach((record) => records.push(record))
-    const list = Option.isSome(header) ? JSON.stringify(added) : frame.text
-    heapBytes += heapBytesOf(list.slice(1, -1))
   }
 
   const add = (piece: Uint8Array): boolean => {
@@ -97,7 +92,7 @@ export const makeDecoder = (): Decoder => {
   const end: Decoder["end"] = () => {
     const torn = isTooLong() ? rest[0]! : Bytes.concat(rest)
     return !isTooLong() && LogFormat.isTornWrite(torn)
-      ? Result.succeed({ format, records, goodBytes, heapBytes, unsealed, torn, olderFrames })
+      ? Result.succeed({ format, records, goodBytes, unsealed, torn, olderFrames })
       : Result.fail({ record: records.length + 1, byte: goodBytes, cause: LogFormat.causeOf(torn) })
   }
   return { add, end }

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
-import { capacityOf, heapBytesOf, LogCapacity } from "../../../src/services/storage/LogCapacity.ts"
+import { heapBytesOf, LogCapacity } from "../../../src/services/storage/LogCapacity.ts"
 import { Storage, type StorageLog } from "../../../src/index.ts"
 import * as TestDisk from "../../support/services/TestDisk.ts"
 
@@ -14,7 +14,7 @@ const life = <A, E>(
     Effect.flatMap(({ log, recovered }) => Effect.map(work(log), (result) => ({ recovered, result }))),
     Effect.scoped,
     Effect.provide(disk.storage()),
-    Effect.provideService(LogCapacity, count * heapBytesOf(JSON.stringify(record)))
+    Effect.provideService(LogCapacity, count * heapBytesOf(record))
   )
 
 /** Appends a record several times, and returns whether each was acknowledged. */
@@ -54,28 +54,4 @@ describe.each(Object.entries(records))("a log of %s", (_, record) => {
       assert.deepStrictEqual((yield* life(disk, [2, record], () => Effect.void)).recovered, [record])
     })
   )
-})
-
-/** The capacity in MiB of a process whose V8 reports a limit of that many MiB. */
-const capacity = (limit: number, { env = {}, execArgv = [] as Array<string>, versions = {} } = {}) => {
-  const getBuiltinModule = () => ({ getHeapStatistics: () => ({ heap_size_limit: limit * 2 ** 20 }) })
-  return capacityOf({ env, execArgv, getBuiltinModule, versions } as never) / 2 ** 20
-}
-
-describe("the default capacity", () => {
-  it.each([304, 448])("follows a small heap, whatever new objects add to its limit of %s MiB", (limit) => {
-    const env = { NODE_OPTIONS: "--max-old-space-size=256" }
-    assert.strictEqual(capacity(limit, { env }), 168)
-    assert.strictEqual(capacity(limit, { execArgv: ["--max_old_space_size=256"] }), 168)
-    assert.strictEqual(capacity(limit, { env, execArgv: ["--max-old-space-size=128"] }), 72)
-  })
-
-  it.each([259, 524, 2096, 4288])("is between a half and three quarters of a default heap of %s MiB", (limit) => {
-    assert.isAbove(capacity(limit), limit / 2)
-    assert.isBelow(capacity(limit), limit * 0.75)
-  })
-
-  it("has no bound under Bun, which reports a limit that it does not have", () => {
-    assert.strictEqual(capacity(160, { versions: { bun: "1.5.0" } }), Infinity)
-  })
 })

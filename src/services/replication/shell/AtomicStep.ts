@@ -7,6 +7,7 @@
  */
 import { Option } from "effect"
 import type { Written } from "../../../protocol/JsonCodec.ts"
+import type { TemporarilyUnavailable } from "../../../protocol/RpcError.ts"
 import { ownLog } from "../replica/Common.ts"
 import { nameOf } from "../replica/Logs.ts"
 import * as Push from "../replica/Push.ts"
@@ -23,10 +24,14 @@ export interface AtomicStep<A> {
   start(): Actions
   handle(event: Event): Actions
   /** Runs `decide`, and appends the item that it returns. If it throws or the item is invalid, the node goes on. */
-  appendIf<B>(decide: (origin: Origin) => readonly [B, Option.Option<A>]): readonly [B, Actions]
+  appendIf<B>(decide: Decide<A, B>, orElse?: OrElse<B>): readonly [B, Actions]
   /** Returns the defect if a step has thrown. */
   stopped(): Stop | undefined
 }
+
+export type Decide<A, B> = (origin: Origin) => readonly [B, Option.Option<A>]
+/** Gives the result in place of `Decide` if the journal has no room for the item, which is then not appended. */
+export type OrElse<B> = (refusal: TemporarilyUnavailable) => B
 
 export type Action = ReplicaAction | Stop
 type Actions = ReadonlyArray<Action>
@@ -103,13 +108,14 @@ export const make = <A>(
       return [...application.apply({ _tag: "Merge", elements }), ...handle({ _tag: "Started", ...logs })]
     },
 
-    appendIf: (decide) => {
+    appendIf: (decide, orElse) => {
       const [result, item] = decide(origin())
       if (Option.isNone(item)) {
         return [result, []]
       }
       const written = application.write(item.value)
-      return [result, guarded(() => append(written, false))]
+      const refusal = orElse && journal.refusalUnsafe(written.json)
+      return orElse && refusal ? [orElse(refusal), []] : [result, guarded(() => append(written, false))]
     }
   }
 }

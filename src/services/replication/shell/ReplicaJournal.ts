@@ -15,13 +15,11 @@ import type { Action, Event, Of } from "../replica/ReplicaEvent.ts"
 import { Count, VersionVector } from "../VersionVector.ts"
 import type { Application } from "./Application.ts"
 
-export interface ReplicaJournal {
+export interface ReplicaJournal extends Pick<Journal.Journal<unknown>, "admitUnsafe" | "refusalUnsafe"> {
   /** The content of the journal when it was opened. Undefined if it was empty. */
   readonly recovered: Recovered | undefined
   /** Records the changes of a step, once the application has applied them. The disk is written in the background. */
   record(event: Event, actions: ReadonlyArray<Action>): void
-  /** Admits further records, unless the disk is too far behind. See `Journal`. */
-  admitUnsafe(): boolean
   /** Completes once every step recorded so far is on the disk. */
   readonly sync: Effect.Effect<void, StorageError>
 }
@@ -36,6 +34,7 @@ export const none: ReplicaJournal = {
   recovered: undefined,
   record: () => {},
   admitUnsafe: () => true,
+  refusalUnsafe: () => undefined,
   sync: Effect.void
 }
 
@@ -52,10 +51,13 @@ export const open = Effect.fnUntraced(function* (
   /** The earliest time at which a failed checkpoint may be written again. */
   const renewAt = yield* Ref.make(-Infinity)
 
-  /** Replaces all entries by a checkpoint. If writing it fails, the next `sync` calls `renew`. */
-  const checkpoint = (): void => {
+  /**
+   * Replaces all entries by a checkpoint. If writing it fails, the next `sync` calls `renew`. `screen` may postpone a
+   * checkpoint that would only shorten the journal.
+   */
+  const checkpoint = (screen: (state: Logs.Items) => Result.Result<Logs.Items, string> = Result.succeed): void => {
     if (hasSnapshots) {
-      Result.match(application.take(), {
+      Result.match(Result.flatMap(application.take(), screen), {
         onSuccess: (state) => checkpointUnsafe([checkpointOf(nodeIds, replica.logs)], state),
         onFailure: journal.postponeUnsafe
       })
@@ -114,11 +116,14 @@ export const open = Effect.fnUntraced(function* (
           append(action.log, action.first, action.items)
         }
       }
-      if (actions.some(needsCheckpoint) || journal.isCheckpointDue()) {
+      if (actions.some(needsCheckpoint)) {
         checkpoint()
+      } else if (journal.isCheckpointDue()) {
+        checkpoint(journal.unlessTooLarge)
       }
     },
     admitUnsafe: journal.admitUnsafe,
+    refusalUnsafe: journal.refusalUnsafe,
     sync: journal.sync
   }
 })
