@@ -35,4 +35,4 @@ export default {
   test: { isolate: false, maxWorkers: 1, testTimeout: 600_000, include: ["**/*.{test,oldest}.ts"] }
 }
 END
-node_modules/.bin/vitest run test/challenges/stepSize test/services/{testing/makeClockPatient,node/slips,node/withLateReplies} test/protocol/{JsonCodec,everySchema,generatedSchemas} examples/wallet workbench/test/exports/vitest/{fibers,setup,runners.oldest,FailedTest,RealWork,TraceText} workbench/test/world/time/FiberRuntime
+node_modules/.bin/vitest run test/challenges/stepSize test/services/{transport/makeClockPatient,node/slips,node/withLateReplies} test/protocol/{JsonCodec,everySchema,generatedSchemas} examples/wallet workbench/test/exports/vitest/{fibers,setup,runners.oldest,FailedTest,RealWork,TraceText} workbench/test/world/time/FiberRuntime

@@ -7,6 +7,6 @@ cd "$(dirname "$0")/.."
 echo "Testing on Node $(node --version)"
 # The pattern for the guests leaves out the folder `lockstep`, whose programs do not run on Node.
 node node_modules/vitest/vitest.mjs run --project unit --project program --project workbench --project exports \
-  test/services/{transport,testing/TestTransport,testing/makeClockPatient} workbench/test/world/guests/*.test.ts \
+  test/services/transport workbench/test/world/guests/*.test.ts \
   workbench/test/{world/hosts,cli/process,cli/threads,data/Exceptions,data/LibraryLog} \
   workbench/test/exports/vitest/{RealWork,TraceText,programs}

@@ -6,7 +6,7 @@ import { challenges } from "../../src/challenges/registry.ts"
 import { Durability } from "../../src/services/storage/Storage.ts"
 import { Storage, StorageOfNode } from "../../src/services/storage/Storage.ts"
 import * as TestNode from "../support/services/TestNode.ts"
-import type { TestBody } from "../../src/services/testing/TestTransport.ts"
+import type { TestBody } from "../../src/services/transport/TestTransport.ts"
 
 /** Asks a node that starts with a copy of these files. */
 const askWith = Effect.fnUntraced(function* (stored: string, body: TestBody) {

@@ -4,7 +4,7 @@ import { Array, Effect } from "effect"
 import { TestClock } from "effect/testing"
 import type { WorkloadName } from "../../src/challenges/Official.ts"
 import { challenges } from "../../src/challenges/registry.ts"
-import type { TestBody } from "../../src/services/testing/TestTransport.ts"
+import type { TestBody } from "../../src/services/transport/TestTransport.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 
 const counter = () => [{ type: "add", delta: 1 }, { type: "read" }]

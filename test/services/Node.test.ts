@@ -8,7 +8,7 @@ import type { RpcError } from "../../src/protocol/RpcError.ts"
 import { Node } from "../../src/services/Node.ts"
 import * as Policy from "../../src/services/Policy.ts"
 import * as TestNode from "../support/services/TestNode.ts"
-import type { TestBody, TestPeer } from "../../src/services/testing/TestTransport.ts"
+import type { TestBody, TestPeer } from "../../src/services/transport/TestTransport.ts"
 import { settle } from "../support/services/settle.ts"
 
 const n2 = NodeId.make("n2")

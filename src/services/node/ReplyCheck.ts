@@ -3,7 +3,7 @@
  * compiler nor the schema refuses such a result. It is only a warning, because a working handler may end in a fork.
  */
 import { Effect, Exit, Fiber } from "effect"
-import { TestHooks } from "../testing/TestHooks.ts"
+import { TestHooks } from "../TestHooks.ts"
 
 /** The kind of a result that suggests unfinished work, and the advice for it. */
 export interface Mistake {

@@ -1,5 +1,5 @@
 /** Shows a test the application's state after each step of a Raft server that has changed it. */
-import type { RaftObserver } from "../testing/TestHooks.ts"
+import type { RaftObserver } from "../TestHooks.ts"
 import type { Application } from "./Application.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type { Server } from "./ServerState.ts"

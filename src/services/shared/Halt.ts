@@ -1,6 +1,6 @@
 /** Stops a node whose state machine has thrown, because the machine's state may then be inconsistent. */
 import { Cause, Context, Effect } from "effect"
-import { TestHooks } from "../testing/TestHooks.ts"
+import { TestHooks } from "../TestHooks.ts"
 
 /** The function that stops the node after a fatal defect. `NodeProgram` provides it; the default does nothing. */
 export const Halt = Context.Reference<(cause: Cause.Cause<never>) => Effect.Effect<void>>("glomers/services/Halt", {

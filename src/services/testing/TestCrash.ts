@@ -7,7 +7,7 @@ import type { Message } from "../../protocol/Message.ts"
 import { type Kv, LinKv, LwwKv, SeqKv } from "../kv/Kv.ts"
 import { LinTso } from "../kv/LinTso.ts"
 import type { Connection } from "../transport/Connection.ts"
-import { isTestClock } from "./makeClockPatient.ts"
+import { isTestClock } from "../transport/makeClockPatient.ts"
 import type { Stores } from "../node/NodeProgram.ts"
 
 /** Wraps stores, so that each operation is interrupted if it begins after the crash. */

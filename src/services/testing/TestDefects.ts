@@ -1,7 +1,7 @@
 /** Decides whether a defect of a `TestNode` fails its test, and prints the defects that do not. */
 import { Cause, Effect, Exit, HashSet, Ref } from "effect"
 import type { Message } from "../../protocol/Message.ts"
-import type { TestHooks } from "./TestHooks.ts"
+import type { TestHooks } from "../TestHooks.ts"
 
 export interface TestDefects {
   readonly hooks: Omit<TestHooks, "beforeCleanUp" | "endOfGrace">

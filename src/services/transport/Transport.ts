@@ -1,9 +1,9 @@
 /** Carries the messages of a node: over stdin and stdout, a simulated network, or in a test. */
 import { Context, Effect, Layer, type Stdio } from "effect"
-import { HasFakePeers } from "../testing/TestHooks.ts"
+import { HasFakePeers } from "../TestHooks.ts"
 import type { Connection } from "./Connection.ts"
 import * as StdioTransport from "./StdioTransport.ts"
-import { make as makeTest, type TestPeers, TestTransport } from "../testing/TestTransport.ts"
+import { make as makeTest, type TestPeers, TestTransport } from "./TestTransport.ts"
 
 /**
  * The connection of a node to its network. The code of a node uses `Node` instead; only `NodeProgram.run` uses this.

@@ -11,7 +11,7 @@ import { withLimits } from "../../support/services/load.ts"
 import { isError } from "../../support/services/replies.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 import * as TestStore from "../../support/services/TestStore.ts"
-import type { TestPeer } from "../../../src/services/testing/TestTransport.ts"
+import type { TestPeer } from "../../../src/services/transport/TestTransport.ts"
 import { withTime } from "../../support/services/settle.ts"
 
 const { leader, sharded, cas } = challenge5b.strategies

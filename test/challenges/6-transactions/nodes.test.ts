@@ -8,7 +8,7 @@ import { askWithTime } from "../../support/services/askWithTime.ts"
 import { isError } from "../../support/services/replies.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 import * as TestStore from "../../support/services/TestStore.ts"
-import type { TestPeer } from "../../../src/services/testing/TestTransport.ts"
+import type { TestPeer } from "../../../src/services/transport/TestTransport.ts"
 
 const start = Effect.fnUntraced(function* (layer: NodeLayer, peer: TestPeer = TestStore.make().peer) {
   const node = yield* TestNode.start(layer, { peers: { "lin-kv": peer } })

@@ -8,7 +8,7 @@ import * as Policy from "../../../src/services/Policy.ts"
 import { counters, increment, sentOf } from "../../support/services/counters.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 import * as TestStore from "../../support/services/TestStore.ts"
-import type { TestPeer } from "../../../src/services/testing/TestTransport.ts"
+import type { TestPeer } from "../../../src/services/transport/TestTransport.ts"
 import { settle } from "../../support/services/settle.ts"
 
 const unanswered: TestPeer = () => Effect.undefined

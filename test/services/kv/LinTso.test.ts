@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect } from "effect"
 import { LinTso } from "../../../src/services/kv/LinTso.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
-import type { TestPeer } from "../../../src/services/testing/TestTransport.ts"
+import type { TestPeer } from "../../../src/services/transport/TestTransport.ts"
 
 const oracle = Effect.fnUntraced(function* (peer: TestPeer) {
   const { context } = yield* TestNode.services({ peers: { "lin-tso": peer } })

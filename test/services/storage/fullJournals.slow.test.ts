@@ -125,10 +125,10 @@ describe.each(clusters)("a $kind fold on $nodes nodes", ({ kind, nodes }) => {
   it.effect("takes no checkpoint for every overwrite of a state that nearly fills its journal", () =>
     Effect.gen(function* () {
       const { now, write } = yield* start()
-      const entry = (key: number, version = key) => ({ key, version, value: shapes[0]!(capacity / 100) })
-      yield* Effect.forEach(Array.range(1, 55), (key) => write(entry(key)))
+      const value = shapes[0]!(capacity / 100)
+      yield* Effect.forEach(Array.range(1, 55), (key) => write({ key, version: key, value }))
       const before = now.snapshots
-      yield* Effect.forEach(Array.range(100, 159), (version) => write(entry(1, version)))
+      yield* Effect.forEach(Array.range(100, 159), (version) => write({ key: 1, version, value }))
       assert.isAtMost(now.snapshots - before, 5 * nodes)
     })
   )

@@ -10,7 +10,7 @@ import * as TestNode from "../../../src/services/testing/TestNode.ts"
 import { haltOnDefect } from "../../../src/services/shared/Halt.ts"
 import { Storage } from "../../../src/services/storage/Storage.ts"
 import { Timers } from "../../../src/services/Timers.ts"
-import type { TestBody, TestPeer } from "../../../src/services/testing/TestTransport.ts"
+import type { TestBody, TestPeer } from "../../../src/services/transport/TestTransport.ts"
 import { settle } from "../../support/services/settle.ts"
 import { warnings } from "../../support/warnings.ts"
 

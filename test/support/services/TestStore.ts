@@ -1,6 +1,6 @@
 import { Effect, type Schema } from "effect"
 import { canonicalText } from "../../../src/protocol/Json.ts"
-import type { TestBody, TestPeer } from "../../../src/services/testing/TestTransport.ts"
+import type { TestBody, TestPeer } from "../../../src/services/transport/TestTransport.ts"
 
 /** A linearizable key-value service for all nodes. */
 export interface TestStore {

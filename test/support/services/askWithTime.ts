@@ -1,7 +1,7 @@
 import { type Duration, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import type { TestNode } from "./TestNode.ts"
-import type { TestBody } from "../../../src/services/testing/TestTransport.ts"
+import type { TestBody } from "../../../src/services/transport/TestTransport.ts"
 import { settle } from "./settle.ts"
 
 /** The reply of a node that needs time for it, because it waits for timers or for other nodes. */

@@ -1,7 +1,7 @@
 import { Context, Effect, Option, Schema } from "effect"
 import { LinKv } from "../../../src/services/kv/Kv.ts"
 import * as TestNode from "./TestNode.ts"
-import type { TestPeer } from "../../../src/services/testing/TestTransport.ts"
+import type { TestPeer } from "../../../src/services/transport/TestTransport.ts"
 
 /** A node's view of `lin-kv` as counters by name, where the store is played by `peer`. */
 export const counters = Effect.fnUntraced(function* (peer: TestPeer, id = "n1") {

@@ -10,7 +10,7 @@
 import { Equal, Predicate, type Schema } from "effect"
 import { isList } from "../../../src/protocol/Json.ts"
 import { excerpt } from "../../../src/protocol/Text.ts"
-import type { RaftObserver, RaftState } from "../../../src/services/testing/TestHooks.ts"
+import type { RaftObserver, RaftState } from "../../../src/services/TestHooks.ts"
 
 /** A node's state at one position of the log. The snapshot is taken at once, in case the fold changes it in place. */
 interface Seen extends RaftState {

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as cas from "../../../../src/challenges/4-counter/other-authors/cas.ts"
 import { Counter } from "../../../../src/protocol/WorkloadCalls.ts"
-import type { TestPeer } from "../../../../src/services/testing/TestTransport.ts"
+import type { TestPeer } from "../../../../src/services/transport/TestTransport.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
 import * as TestStore from "../../../support/services/TestStore.ts"
 

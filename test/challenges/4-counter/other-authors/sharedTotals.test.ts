@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { layer } from "../../../../src/challenges/4-counter/other-authors/sharedTotals.ts"
 import { Counter } from "../../../../src/protocol.ts"
-import type { TestPeer } from "../../../../src/services/testing/TestTransport.ts"
+import type { TestPeer } from "../../../../src/services/transport/TestTransport.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
 import * as TestStore from "../../../support/services/TestStore.ts"
 

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import * as primary from "../../../../src/challenges/5-log/other-authors/primary.ts"
 import { Kafka } from "../../../../src/protocol/WorkloadCalls.ts"
 import { LinKv } from "../../../../src/services/kv/Kv.ts"
-import type { TestPeer } from "../../../../src/services/testing/TestTransport.ts"
+import type { TestPeer } from "../../../../src/services/transport/TestTransport.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
 import * as TestStore from "../../../support/services/TestStore.ts"
 

@@ -10,7 +10,7 @@ import * as Replication from "../../../../src/services/replication/Replication.t
 import * as Topology from "../../../../src/services/replication/Topology.ts"
 import * as LogRecorder from "../LogRecorder.ts"
 import * as TestNode from "../TestNode.ts"
-import type { TestBody } from "../../../../src/services/testing/TestTransport.ts"
+import type { TestBody } from "../../../../src/services/transport/TestTransport.ts"
 import { settle } from "../settle.ts"
 
 /** The counts of a node that has no items of the three logs. */

@@ -5,7 +5,7 @@ import { layer as singleNode } from "../../../../src/challenges/3-broadcast/sing
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as LocalClient from "../../../cli/http/LocalClient.ts"
 import * as NodeProgram from "../../../../src/services/node/NodeProgram.ts"
-import { TestTransport } from "../../../../src/services/testing/TestTransport.ts"
+import { TestTransport } from "../../../../src/services/transport/TestTransport.ts"
 import { Transport } from "../../../../src/services/transport/Transport.ts"
 import { payloadOf } from "../../../data/Bodies.ts"
 import { echo, slow } from "../../../../test/support/services/testChallenges.ts"
