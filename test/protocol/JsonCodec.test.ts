@@ -219,7 +219,7 @@ describe("JsonCodec", () => {
   it("writes JSON that the schema itself reads, as a node of an earlier release does", () => {
     const schema = Schema.Struct({ ttl, note, a: Schema.Number, b: Json })
     const value = { a: 1, b: parseJson('{"__proto__":[12345678901234567891]}') as Schema.Json }
-    const json = Result.getOrThrow(JsonCodec.of(schema).encode({ ...value, ttl: undefined, note: undefined }))
+    const { json } = Result.getOrThrow(JsonCodec.of(schema).encode({ ...value, ttl: undefined, note: undefined }))
     assert.strictEqual(JSON.stringify(json), JSON.stringify(value))
     assert.deepStrictEqual(Schema.decodeUnknownSync(schema)(json), value)
   })
@@ -263,7 +263,10 @@ describe("JsonCodec", () => {
   it("names a snapshot with an element that does not fit, or that JSON cannot hold", () => {
     const { encode } = FoldCodec.ofSnapshots("the snapshot", Schema.Struct({ a: Schema.Int, b: Schema.Any }), {})
     assert.throws(() => encode([{ a: 0.5, b: 1 }]), "the snapshot does not fit its schema: [0].a: Expected an integer")
-    assert.include(Result.merge(encode([{ a: 1, b: Number.NaN }])), "[0].b: Expected JSON, got NaN")
+    assert.include(
+      Result.getOrThrow(Result.flip(encode([{ a: 1, b: Number.NaN }]))).text,
+      "[0].b: Expected JSON, got NaN"
+    )
   })
 
   it("finds the unknown fields of a value, and not those of other members of its union", () => {

@@ -60,7 +60,7 @@ describe("JsonCodec, with generated schemas and values", () => {
         if (shown(value) === shown(original)) {
           assert.deepStrictEqual(codec.unknownFields(throughText(json), value), [], label)
         }
-        assert.deepStrictEqual(codec.encode(original, { mayChangeTypes: true }), Result.succeed(json), label)
+        assert.deepStrictEqual(Result.getOrThrow(codec.encode(original, { mayChange: "anything" })).json, json, label)
       }
     })
   )
@@ -71,7 +71,7 @@ describe("JsonCodec, with generated schemas and values", () => {
       if (!/\b(Union|UndefinedOr|Any|Unknown)\b/.test(name)) {
         const { json, value } = Result.getOrThrow(JsonCodec.of(schema).write(original))
         assert.strictEqual(shown(value), shown(original), label)
-        assert.deepStrictEqual(JsonCodec.of(schema).encode(original), Result.succeed(json), label)
+        assert.deepStrictEqual(Result.getOrThrow(JsonCodec.of(schema).encode(original)).json, json, label)
       }
     })
   )

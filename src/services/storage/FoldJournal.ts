@@ -9,8 +9,11 @@ export interface FoldJournal<Item>
   extends
     Pick<Journal.Journal<Schema.Json>, "appendUnsafe" | "refusalUnsafe" | "sync">,
     Pick<FoldCodec.ItemCodec<Item>, "writeOrThrow"> {
-  /** Replaces all records by the items of `compact`, if the journal has grown long. */
-  compactIfDueUnsafe(compact: () => ReadonlyArray<Item>): void
+  /**
+   * Replaces all records by the items of `compact`, if the journal has grown long. `rebuild` returns the items of the
+   * state that other items build.
+   */
+  compactIfDueUnsafe(compact: () => ReadonlyArray<Item>, rebuild: FoldCodec.SnapshotOptions<Item>["rebuild"]): void
 }
 
 /** Opens the log called `name` until the scope closes. Fails if it has an item that the fold refuses. */
@@ -35,9 +38,9 @@ export const open = Effect.fnUntraced(function* <Item>(
     journal: {
       ...journal,
       writeOrThrow: items.writeOrThrow,
-      compactIfDueUnsafe: (compact) => {
+      compactIfDueUnsafe: (compact, rebuild) => {
         if (journal.isCheckpointDue()) {
-          Result.match(Result.flatMap(snapshots.encode(compact()), journal.unlessTooLarge), {
+          Result.match(Result.flatMap(snapshots.encode(compact(), { rebuild }), journal.unlessTooLarge), {
             onSuccess: (json) => journal.checkpointUnsafe(json),
             onFailure: journal.postponeUnsafe
           })

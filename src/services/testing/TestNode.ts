@@ -26,7 +26,7 @@ import { errorOf } from "../node/PendingCalls.ts"
 import * as TestCrash from "./TestCrash.ts"
 import * as TestDefects from "./TestDefects.ts"
 import { withLateReplies } from "../node/withLateReplies.ts"
-import { HasFakePeers, TestHooks } from "../TestHooks.ts"
+import { HasFakePeers, IsInTest, TestHooks } from "../TestHooks.ts"
 import { defaultLimits, earlySnapshots, NodeLimits } from "../shared/NodeLimits.ts"
 import * as MemoryDisk from "./MemoryDisk.ts"
 import { Durability, type DurabilityLevel, StorageOfNode } from "../storage/Storage.ts"
@@ -211,6 +211,7 @@ const launch = Effect.fnUntraced(function* <E>(
         beforeCleanUp: Ref.set(isCleaningUp, true)
       }),
       Effect.provideService(HasFakePeers, true),
+      Effect.provideService(IsInTest, true),
       Effect.forkDetach({ startImmediately: true })
     ),
     Effect.fnUntraced(function* (program, test) {

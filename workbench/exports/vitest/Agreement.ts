@@ -7,7 +7,7 @@
  * A correct `restore` may also tidy up its state, which then gives other snapshots. So if one of the two states was
  * restored, a difference is only a warning, unless the fold sets `strict`.
  */
-import { Equal, Predicate, type Schema } from "effect"
+import { Equal, Predicate, Result, type Schema } from "effect"
 import { isList } from "../../../src/protocol/Json.ts"
 import { excerpt } from "../../../src/protocol/Text.ts"
 import type { RaftObserver, RaftState } from "../../../src/services/TestHooks.ts"
@@ -26,10 +26,15 @@ export const make = (test: object): RaftObserver => {
   const strides = new Map<string, number>()
 
   return (current) => {
-    const elements = current.index % (strides.get(current.log) ?? 1) === 0 ? attempt(current.snapshot) : undefined
-    if (elements === undefined) {
+    const taken = current.index % (strides.get(current.log) ?? 1) === 0 ? attempt(current.snapshot) : undefined
+    if (taken === undefined || Result.isFailure(taken)) {
+      // Snapshots that lose a field would hide a difference in that field.
+      if (taken?.failure.losesField) {
+        throw new Error(taken.failure.text)
+      }
       return
     }
+    const elements = taken.success
     const seen = { ...current, elements, text: unordered(elements) }
     strides.set(seen.log, 2 ** Math.max(0, Math.ceil(Math.log2(seen.text.length / charactersPerCommand))))
     const position = `${seen.log} ${seen.index} ${seen.entry}`

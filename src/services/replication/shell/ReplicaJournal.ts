@@ -55,9 +55,9 @@ export const open = Effect.fnUntraced(function* (
    * Replaces all entries by a checkpoint. If writing it fails, the next `sync` calls `renew`. `screen` may postpone a
    * checkpoint that would only shorten the journal.
    */
-  const checkpoint = (screen: (state: Logs.Items) => Result.Result<Logs.Items, string> = Result.succeed): void => {
+  const checkpoint = (screen: Journal.Journal<unknown>["unlessTooLarge"] = Result.succeed): void => {
     if (hasSnapshots) {
-      Result.match(Result.flatMap(application.take(), screen), {
+      Result.match(Result.flatMap(application.take("disk"), screen), {
         onSuccess: (state) => checkpointUnsafe([checkpointOf(nodeIds, replica.logs)], state),
         onFailure: journal.postponeUnsafe
       })

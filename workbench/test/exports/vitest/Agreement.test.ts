@@ -1,4 +1,4 @@
-import { Array, Cause, Effect, Exit, Schema } from "effect"
+import { Array, Cause, Effect, Exit, Result, Schema } from "effect"
 import { Node, Rpc, Rpcs } from "glomers"
 import { Raft } from "glomers/raft"
 import { assert, describe, it } from "glomers/vitest"
@@ -68,6 +68,19 @@ describe("a test of Raft", () => {
     })
   )
 
+  it.effect("fails if the replicas differ in a field that their snapshots lack, even before any snapshot", (context) =>
+    Effect.gen(function* () {
+      const layer = layerOf((node) => ({
+        initial: [],
+        apply: (state: Array<object>, name: string) => [{}, [...state, { name, node }]],
+        element: Schema.Struct({ name: Schema.String }),
+        snapshot: (state: Array<object>) => state,
+        restore: (all: Array<object>) => all
+      }))
+      assert.include(yield* failureOf(context, layer, layer, { count: 1 }), "would lose the field [0].node")
+    })
+  )
+
   /** A correct fold whose state is a list of batches, which `restore` joins. */
   const batches = {
     initial: [],
@@ -116,7 +129,7 @@ describe("a test of Raft", () => {
     const observe = Agreement.make({})
     const common = { log: "names", index: 1, entry: "1", isStrict: false, rewrite: (elements: any) => elements }
     const report = (node: string, state: number, isRestored: boolean) =>
-      observe({ ...common, node, state, isRestored, snapshot: () => [state] })
+      observe({ ...common, node, state, isRestored, snapshot: () => Result.succeed([state]) })
     report("n0", 1, true)
     report("n1", 1, false)
     assert.throws(() => report("n2", 2, false), /n1 has \[1\], and that of n2 has \[2\]/)

@@ -1,0 +1,55 @@
+/** Compares a value with the value that is read back from its JSON. */
+import { Equal } from "effect"
+import { isPlain } from "./JsonText.ts"
+
+export type Path = ReadonlyArray<string | number>
+
+/** A part of a value that was read back as another `value`, as an instance of another `class`, or is `missing`. */
+export interface Change {
+  readonly path: Path
+  readonly kind: "value" | "class" | "missing"
+}
+
+/** The parts of `written` that `read` does not have unchanged. A field that is `undefined` counts as absent. */
+export const between = (written: unknown, read: unknown, seen = new Set<unknown>()): ReadonlyArray<Change> => {
+  if (written === read || Object.is(written, read) || seen.has(written)) {
+    return none
+  }
+  if (!isContainer(written) || !isContainer(read)) {
+    return isContainer(written) ? otherClass : otherValue
+  }
+  const [before, after] = [partsOf(written), partsOf(read)]
+  const changes: Array<Change> = classOf(written) === classOf(read) ? [] : [...otherClass]
+  // An instance without fields, such as a date, has its content elsewhere.
+  if (changes.length === 0 && classOf(before) !== undefined && Object.keys(before).length === 0) {
+    return Equal.equals(written, read) ? none : otherValue
+  }
+  seen.add(written)
+  for (const key of keysOf(before)) {
+    if (key in after) {
+      between(before[key], after[key], seen).forEach(({ kind, path }) => changes.push({ path: [key, ...path], kind }))
+    } else if (before[key] !== undefined) {
+      changes.push({ path: [key], kind: "missing" })
+    }
+  }
+  seen.delete(written)
+  return changes
+}
+
+const none: ReadonlyArray<Change> = []
+
+const otherValue: ReadonlyArray<Change> = [{ path: [], kind: "value" }]
+
+const otherClass: ReadonlyArray<Change> = [{ path: [], kind: "class" }]
+
+const classOf = (value: object): unknown => (isPlain(value) ? undefined : Object.getPrototypeOf(value))
+
+const partsOf = (value: Container): Container =>
+  value instanceof Map || value instanceof Set ? ([...value] as {}) : value
+
+export type Container = Readonly<Record<string | number, unknown>>
+
+export const isContainer = (value: unknown): value is Container => typeof value === "object" && value !== null
+
+export const keysOf = (value: Container): Iterable<string | number> =>
+  Array.isArray(value) ? value.keys() : Object.keys(value)

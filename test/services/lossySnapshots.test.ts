@@ -1,0 +1,164 @@
+/** A fold keeps its log instead of a snapshot or a checkpoint from which its state would not be rebuilt. */
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Cause, Effect, Exit, Fiber, HashMap, Layer, Option, Schema } from "effect"
+import { TestClock } from "effect/testing"
+import { Folded, Rpc, Rpcs, TestNode } from "../../src/index.ts"
+import { Raft } from "../../src/raft.ts"
+import { Flush, Replicated, Topology } from "../../src/replication.ts"
+import { earlySnapshots, NodeLimits } from "../../src/services/shared/NodeLimits.ts"
+import { IsInTest } from "../../src/services/TestHooks.ts"
+import * as LogRecorder from "../support/services/LogRecorder.ts"
+import * as TestCluster from "../support/services/TestCluster.ts"
+
+type AnySchema = Schema.Codec<any, any>
+
+/** A counter whose snapshot is one element. */
+interface Design {
+  readonly element: AnySchema
+  readonly toElement: (count: number) => unknown
+  readonly toCount: (element: any) => number
+  readonly strict?: boolean
+}
+
+const Calls = Rpcs.make(Rpc.make("add"), Rpc.make("count", { reply: { count: Schema.Int } }))
+
+const ofFolded = ({ get, modify }: Folded.Folded<number, any>) => ({ get, add: modify(() => [{}, Option.some(null)]) })
+
+const kinds = {
+  local: ({ element, strict, toCount, toElement }: Design) =>
+    Folded.local("counter", {
+      strict,
+      initial: 0,
+      item: Schema.Union([Schema.Null, element]),
+      apply: (count, item) => (item === null ? count + 1 : toCount(item)),
+      compact: (count) => [toElement(count)]
+    }).pipe(Effect.map(ofFolded)),
+  gossip: ({ element, strict, toCount, toElement }: Design) =>
+    Replicated.gossip("counter", {
+      strict,
+      element,
+      initial: 0,
+      item: Schema.Null,
+      apply: (count) => count + 1,
+      snapshot: (count) => [toElement(count)],
+      merge: (count, elements) => Math.max(count, ...elements.map(toCount))
+    }).pipe(Effect.map(ofFolded)),
+  raft: ({ element, strict, toCount, toElement }: Design) =>
+    Raft.replicate({
+      strict,
+      element,
+      name: "counter",
+      initial: 0,
+      command: Schema.Null,
+      apply: (count) => [{}, count + 1],
+      snapshot: (count) => [toElement(count)],
+      restore: ([first]) => toCount(first)
+    }).pipe(Effect.map(({ get, submit }) => ({ get, add: submit(null) })))
+}
+
+const layerOf = (open: ReturnType<(typeof kinds)["gossip"]>) =>
+  Effect.map(open, ({ add, get }) => ({ add: () => add, count: () => Effect.map(get, (count) => ({ count })) })).pipe(
+    Calls.toLayer,
+    Layer.provide([Topology.layer(Topology.direct), Flush.layer(Flush.immediately)])
+  )
+
+/** The settings of a real node, except that it takes snapshots early. */
+const outsideOfTests = (logger: Layer.Layer<never>) =>
+  Layer.mergeAll(logger, Layer.succeed(IsInTest, false), Layer.succeed(NodeLimits, earlySnapshots))
+
+const Tens = Schema.Struct({ tens: Schema.Int })
+const split = (count: number) => ({ tens: Math.floor(count / 10), ones: count % 10 })
+const join = ({ ones = 0, tens }: { ones?: number; tens: number }) => 10 * tens + ones
+
+class Coarse extends Schema.Class<Coarse>("Coarse")(Tens.fields) {}
+class Exact extends Schema.Class<Exact>("Exact")({ ...Tens.fields, ones: Schema.Int }) {}
+
+const lossy: ReadonlyArray<Design & { name: string; warning: RegExp }> = [
+  { name: "a field", warning: /would lose the field \[0\]\.ones\./, element: Tens, toElement: split, toCount: join },
+  {
+    name: "a field inside a map",
+    warning: /would lose the field .*\.ones\./,
+    element: Schema.HashMap(Schema.String, Tens),
+    toElement: (count) => HashMap.make(["all", split(count)]),
+    toCount: (all) => join(HashMap.getUnsafe(all, "all"))
+  }
+]
+
+const misread = {
+  name: "the member of a union",
+  warning: /Give each member of that union a tag/,
+  element: Schema.Union([Coarse, Exact]),
+  toElement: (count: number) => new Exact(split(count)),
+  toCount: join
+}
+
+const Count = Schema.Struct({ count: Schema.Int })
+
+const harmless: ReadonlyArray<Design & { name: string }> = [
+  { name: "a field that it computes again", toElement: (count: number) => ({ count, half: new Set([count / 2]) }) },
+  { name: "a function", toElement: (count: number) => ({ count, get: () => count }) },
+  { name: "a field that is undefined", toElement: (count: number) => ({ count, note: undefined }) }
+].map((design) => Object.assign(design, { element: Count, toCount: ({ count }: { count: number }) => count }))
+
+describe.each(Object.entries(kinds))("a %s fold", (_, open) => {
+  /** Adds 29 times outside of a test's checks. Returns the warnings, and the count after a restart. */
+  const run = Effect.fnUntraced(function* (design: Design) {
+    const log = LogRecorder.make()
+    const settings = outsideOfTests(log.layer)
+    const cluster = yield* TestCluster.start(layerOf(open(design)), { nodes: 1, durability: "synced", settings })
+    yield* Effect.replicateEffect(cluster.call("n0", Calls.add, {}), 29)
+    yield* cluster.restart("n0")
+    const { count } = yield* cluster.call("n0", Calls.count, {})
+    return { count, warnings: log.entries.filter(({ level }) => level === "Warn").map(({ text }) => text) }
+  })
+
+  it.effect.each([...lossy, misread])("keeps its log instead of losing $name, and says why", (design) =>
+    Effect.gen(function* () {
+      const { count, warnings } = yield* run(design)
+      assert.strictEqual(count, 29)
+      assert.match(warnings[0]!, design.warning)
+    })
+  )
+
+  it.effect.each(harmless)("takes snapshots that drop $name", (design) =>
+    Effect.map(run(design), (result) => assert.deepStrictEqual(result, { count: 29, warnings: [] }))
+  )
+
+  it.effect("loses the field if it is not strict", () =>
+    Effect.map(run({ ...lossy[0]!, strict: false }), ({ count }) => assert.isBelow(count, 29))
+  )
+
+  it.effect.each(lossy)("fails its test if it would lose $name", (design) =>
+    Effect.gen(function* () {
+      const test = yield* Effect.gen(function* () {
+        const node = yield* TestNode.start(layerOf(open(design)), {
+          durability: "synced",
+          settings: LogRecorder.make().layer
+        })
+        yield* Effect.forEach(Array.range(1, 29), () => node.call(Calls.add, {}))
+      }).pipe(
+        Effect.scoped,
+        Effect.forkChild,
+        Effect.flatMap((fiber) => Effect.exit(Fiber.join(fiber)))
+      )
+      assert.match(Exit.isFailure(test) ? Cause.pretty(test.cause) : "passed", design.warning)
+    })
+  )
+})
+
+describe("a replica whose snapshot would lose a field", () => {
+  it.effect("does not send that snapshot to a restarted peer", () =>
+    Effect.gen(function* () {
+      const log = LogRecorder.make()
+      const settings = outsideOfTests(log.layer)
+      const cluster = yield* TestCluster.start(layerOf(kinds.gossip(lossy[0]!)), {
+        settings,
+        onFailure: () => Effect.void
+      })
+      yield* Effect.andThen(Effect.replicateEffect(cluster.call("n0", Calls.add, {}), 29), TestClock.adjust("1 minute"))
+      yield* Effect.andThen(cluster.restart("n1"), TestClock.adjust("2 seconds"))
+      assert.notStrictEqual((yield* cluster.call("n1", Calls.count, {})).count, 20)
+      assert.isTrue(log.entries.some(({ text }) => lossy[0]!.warning.test(text)))
+    })
+  )
+})
