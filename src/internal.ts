@@ -25,6 +25,7 @@ export { NodeLimits } from "./services/shared/NodeLimits.ts"
 export * as Quota from "./services/shared/Quota.ts"
 
 // State on the node's disk
+export { launch } from "./services/node/launch.ts"
 export type { DurabilityLevel } from "./services/storage/Durability.ts"
 
 // Hashes

@@ -4,11 +4,12 @@
  *
  * Node runs this file as it is. `glomers node` starts the same nodes from a build.
  */
-import { NodeRuntime } from "../index.ts"
+import { launch } from "../internal.ts"
 import { findStrategy, offered } from "./Challenge.ts"
 import { find, ids } from "./registry.ts"
 
-const [id = "", name] = process.argv.slice(2)
+const [id = "", word] = process.argv.slice(2)
+const name = word?.startsWith("--") ? undefined : word
 const challenge = find(id)
 const strategy = challenge && findStrategy(challenge, name)
 
@@ -17,5 +18,5 @@ if (strategy === undefined) {
   console.error(`usage: main.ts <challenge> [<strategy>], where the ${missing} is one of: ${known.join(", ")}`)
   process.exitCode = 2
 } else {
-  NodeRuntime.runMain(strategy.layer)
+  launch(strategy.layer, { strategy: { name: name === undefined ? id : `${id} ${name}`, levels: strategy.levels } })
 }

@@ -16,7 +16,9 @@ export interface Options {
   readonly mayReadNull: boolean
 }
 
-/** Adds a check to each union in a schema of `StoredSchema.forWriting`, which fails for a value that it would misread. */
+/**
+ * Adds a check to each union in a schema of `StoredSchema.forWriting`, which fails for a value that it would misread.
+ */
 export const checked = <A>(schema: Schema.Codec<A, unknown>, options: Options): Schema.Codec<A, unknown> => {
   const check: (ast: AST) => AST = Function.memoize((ast: AST) => {
     const { encoding } = ast

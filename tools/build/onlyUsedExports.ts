@@ -9,7 +9,7 @@ const src = join(import.meta.dirname, "../../src/")
  */
 export const onlyUsedExports: Plugin = {
   name: "only-used-exports",
-  // No bundle uses `NodeRuntime`. But its `import()` would bring Node's modules into a page, and would make every
+  // No bundle uses `launch`. But its `import()` would bring Node's modules into a page, and would make every
   // module of a node load lazily.
-  load: (id) => (id === join(src, "services/node/NodeRuntime.ts") ? "export {}" : undefined)
+  load: (id) => (id === join(src, "services/node/launch.ts") ? "export let launch" : undefined)
 }

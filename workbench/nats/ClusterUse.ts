@@ -37,16 +37,31 @@ export const begin = Effect.fnUntraced(function* (
 export const record = (cluster: NatsCluster.ClusterName, users: Users): Effect.Effect<void, NatsError, Nats> =>
   Effect.asVoid(Effect.flatMap(open(cluster), (entries) => entries.write(key, users)))
 
+/** Records that a node has started with a client's data in this folder, which a test of that node would overwrite. */
+export const recordFolder = (cluster: NatsCluster.ClusterName, folder: string): Effect.Effect<void, NatsError, Nats> =>
+  Effect.asVoid(Effect.flatMap(openFolder(cluster), (entries) => entries.write(folderKey, folder)))
+
+/** A folder that {@link recordFolder} has recorded. */
+export const readFolder = Effect.fnUntraced(function* (
+  cluster: NatsCluster.ClusterName
+): Effect.fn.Return<Option.Option<string>, NatsError, Nats> {
+  return Option.map(yield* (yield* openFolder(cluster)).read(folderKey), ({ value }) => value)
+})
+
 /** The environment of a node that was started for a test, after which its data is erased. */
 export const testEnvironment = { GLOMERS_STARTED_FOR_TEST: "true" }
+
+/** Whether this process runs in a {@link testEnvironment}. */
+export const isTested: Effect.Effect<boolean> = Effect.orDie(
+  Config.withDefault(Config.Boolean("GLOMERS_STARTED_FOR_TEST"), false)
+)
 
 /** A transport that records the use by clients, or refuses them in a {@link testEnvironment}, to protect their data. */
 export const guardingClients = Effect.fnUntraced(function* (
   cluster: NatsCluster.ClusterName,
   transport: Transport["Service"]
 ): Effect.fn.Return<Transport["Service"], never, Nats | Scope.Scope> {
-  const isTested = yield* Effect.orDie(Config.withDefault(Config.Boolean("GLOMERS_STARTED_FOR_TEST"), false))
-  return isTested ? refusingClients(cluster, transport) : yield* recordingClients(cluster, transport)
+  return (yield* isTested) ? refusingClients(cluster, transport) : yield* recordingClients(cluster, transport)
 })
 
 const refusingClients = (cluster: NatsCluster.ClusterName, transport: Transport["Service"]): Transport["Service"] => {
@@ -109,3 +124,8 @@ const infer = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName): Ef
 const open = (cluster: NatsCluster.ClusterName) => Bucket.open(NatsCluster.bucket(cluster, "record"), Users)
 
 const key = "users"
+
+const openFolder = (cluster: NatsCluster.ClusterName) =>
+  Bucket.open(NatsCluster.bucket(cluster, "record"), Schema.String)
+
+const folderKey = "used-folder"

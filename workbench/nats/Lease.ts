@@ -16,12 +16,13 @@
  *
  * Messages that a process sent before it lost its lease may still arrive later, as after a crash.
  */
-import { Boolean, Clock, Context, Duration, Effect, Fiber, Option, Queue, Schedule, Schema } from "effect"
+import { Clock, Context, Duration, Effect, Fiber, Option, Queue, Schedule, Schema } from "effect"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
+import { type RpcError, TemporarilyUnavailable, Timeout } from "../../src/protocol/RpcError.ts"
 import * as Bucket from "./Bucket.ts"
 import { bucket, type ClusterName, openLeases, subject } from "./NatsCluster.ts"
 import { Nats, retryWhileAway } from "./Nats.ts"
-import { lastingOutage } from "./NatsError.ts"
+import { lastingOutage, type NatsError } from "./NatsError.ts"
 import * as Rollbacks from "./Rollbacks.ts"
 
 /** How long a process keeps a node's name without renewing its lease. It renews it three times as often. */
@@ -37,10 +38,18 @@ class LeaseLost extends Schema.TaggedError<LeaseLost>()("LeaseLost", { text: Sch
 /** The name of a node, which belongs to this process until the scope closes. */
 export interface Lease extends Effect.Success<ReturnType<typeof take>> {}
 
+/** The names that suit a process which has not asked for one. */
+export interface Names {
+  /** The names whose data this machine has. They come first among the free names. */
+  readonly preferred?: ReadonlyArray<NodeId>
+  /** Why this process must not take a name, such as the lack of its data. */
+  readonly refusalOf?: (node: NodeId) => Effect.Effect<string | undefined, NatsError, Nats>
+}
+
 /**
  * Takes the first free name of a cluster, and waits while there is none. The name `wanted` is taken over from its
  * current holder. Completes when no other process acts as the node. While a `preferred` name has no running holder,
- * this waits for its lease to expire, and takes no other name.
+ * this waits for its lease to expire, and takes no other name. A name that is refused does not count.
  *
  * A server that was away may have returned with an older state. So the lease is only renewed after a reconnection if
  * the stores still have the entries that `observer` has seen.
@@ -49,9 +58,9 @@ export const take = Effect.fn("Lease.take")(function* (
   cluster: ClusterName,
   names: ReadonlyArray<NodeId>,
   wanted: NodeId | undefined,
-  preferred: ReadonlyArray<NodeId> = []
+  { preferred = [], refusalOf = () => Effect.undefined }: Names = {}
 ) {
-  const { reconnections, subscribe } = yield* Nats
+  const { isConnected, reconnections, request, subscribe } = yield* Nats
   const clock = yield* Clock.Clock
   const leaseMillis = Duration.toMillis(yield* LeaseTime)
   const leases = yield* Bucket.open(bucket(cluster, "leases"), Schema.String, { timeToLive: yield* LeaseTime })
@@ -63,10 +72,20 @@ export const take = Effect.fn("Lease.take")(function* (
   const logOnce = yield* Effect.cached(
     Effect.logInfo(`All nodes of ${cluster} are up: waiting to take the place of one that ends`)
   )
+  const skipped = new Set<NodeId>()
+  /** Whether this process may take a name that has no running holder. If it may not, the reason is logged once. */
+  const suits = Effect.fnUntraced(function* (node: NodeId) {
+    const refusal = yield* refusalOf(node)
+    if (refusal !== undefined && !skipped.has(node)) {
+      skipped.add(node)
+      yield* Effect.logWarning(`This process does not become ${node}: ${refusal}`)
+    }
+    return refusal === undefined
+  })
   /** Takes a name whose holder stays silent. After an outage, a holder may need a moment longer to reconnect. */
   const claim = Effect.fnUntraced(function* (node: NodeId, hasWaited: boolean) {
     const answers = isAnswering(cluster, node)
-    if (Option.isSome(yield* leases.read(node)) || (yield* answers)) {
+    if (Option.isSome(yield* leases.read(node)) || (yield* answers) || !(yield* suits(node))) {
       return false
     }
     if (hasWaited && (yield* Effect.delay(answers, leaseMillis / 3))) {
@@ -79,14 +98,16 @@ export const take = Effect.fn("Lease.take")(function* (
   const free = Effect.gen(function* () {
     for (let hasWaited = false; ; hasWaited = true) {
       const silent = yield* retryWhileAway(
-        Effect.filter(preferred, (node) => Effect.map(isAnswering(cluster, node), Boolean.not))
+        Effect.filter(preferred, (node) =>
+          Effect.flatMap(isAnswering(cluster, node), (answers) => (answers ? Effect.succeed(false) : suits(node)))
+        )
       )
       const candidates = silent.length > 0 ? silent : names
       const found = yield* retryWhileAway(Effect.findFirst(candidates, (node) => claim(node, hasWaited)))
       if (Option.isSome(found)) {
         return found.value
       }
-      yield* Effect.andThen(silent.length > 0 ? Effect.void : logOnce, Effect.sleep(leaseMillis / 6))
+      yield* Effect.andThen(silent.length + skipped.size > 0 ? Effect.void : logOnce, Effect.sleep(leaseMillis / 6))
     }
   })
   const node = yield* wanted === undefined ? free : Effect.as(leases.write(wanted, owner), wanted)
@@ -180,7 +201,19 @@ export const take = Effect.fn("Lease.take")(function* (
   )
   /** Fails when this process must end. */
   const lost: Effect.Effect<never, LeaseLost> = Effect.raceFirst(Fiber.join(renewing), rolledBack)
-  return { node, isHeld, isPredecessorGone, observer: rollbacks.observer, lost }
+  /**
+   * Answers a client that reaches this process without the server. A successor does not wait for a process that the
+   * server has lost, so the answer counts only if the server still knows this process afterwards.
+   */
+  const answering = Effect.fnUntraced(function* <A>(call: Effect.Effect<A, RpcError>): Effect.fn.Return<A, RpcError> {
+    if (!isHeld() || !isConnected()) {
+      return yield* new TemporarilyUnavailable({ text: `this process may not be ${node} now` })
+    }
+    const answer = yield* Effect.exit(call)
+    const isKnown = yield* Effect.isSuccess(request((connection) => connection.flush()))
+    return yield* isKnown && isHeld() ? answer : new Timeout({ text: `this process may no longer be ${node}` })
+  })
+  return { node, answering, isHeld, isPredecessorGone, observer: rollbacks.observer, lost }
 })
 
 /** Whether a running process has the name of a node, even if its lease has expired. This does not need JetStream. */

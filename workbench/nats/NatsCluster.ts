@@ -122,7 +122,7 @@ export const join = Effect.fn("Cluster.join")(
     const { revision, value: record } = found.value
     const problem = difference(candidate, record)
     if (problem !== undefined) {
-      const removal = `glomers cluster remove ${cluster} deletes it with its data`
+      const removal = `glomers cluster remove ${cluster} deletes it with its stores and its default folder`
       const text = [`the cluster ${cluster} ${problem}`, ...howToKeepData(candidate, record), removal].join("; ")
       return yield* new OtherCluster({ text })
     }
@@ -214,9 +214,13 @@ const bucketsOf = (cluster: ClusterName) =>
 
 /**
  * Removes a cluster's record and all its data from the server, and returns its id if it had one. Fails with
- * `OtherCluster` if it does not exist, or nodes are up.
+ * `OtherCluster` if it does not exist, or nodes are up. `check` gets that id, and may refuse before anything is
+ * removed.
  */
-export const remove = Effect.fn("Cluster.remove")(function* (cluster: ClusterName) {
+export const remove = Effect.fn("Cluster.remove")(function* <E = never, R = never>(
+  cluster: ClusterName,
+  check: (id: string) => Effect.Effect<void, E, R> = () => Effect.void
+) {
   const buckets = yield* bucketsOf(cluster)
   if (buckets.length === 0) {
     return yield* new OtherCluster({ text: `there is no cluster ${cluster}` })
@@ -228,9 +232,32 @@ export const remove = Effect.fn("Cluster.remove")(function* (cluster: ClusterNam
     })
   }
   const id = buckets.includes(bucket(cluster, "record")) ? yield* (yield* openIds(cluster)).read(idKey) : Option.none()
-  yield* Effect.forEach(buckets, Bucket.destroy, { discard: true })
+  yield* Option.isSome(id) ? check(id.value.value) : Effect.void
+  // The record goes last, so that an interrupted removal can be repeated. The other buckets make room for `removals`.
+  const last = Array.intersection(buckets, [bucket(cluster, "record")])
+  yield* Effect.forEach(Array.difference(buckets, last), Bucket.destroy, { discard: true })
+  if (Option.isSome(id)) {
+    const { replicas } = yield* Effect.orElseSucceed(read(cluster), () => ({ replicas: 1 }))
+    const removals = yield* Effect.provideService(openRemovals, Bucket.Replicas, replicas)
+    yield* removals.write(`${cluster}-${id.value.value}`, true)
+  }
+  yield* Effect.forEach(last, Bucket.destroy, { discard: true })
   return Option.map(id, ({ value }) => value)
 })
+
+/** Whether the cluster with this name and id was removed. If it was not, and does not exist, the server has lost it. */
+export const wasRemoved = Effect.fnUntraced(function* (
+  cluster: ClusterName,
+  id: string
+): Effect.fn.Return<boolean, NatsError, Nats> {
+  const exists = (yield* Bucket.names).includes(removalsBucket)
+  return exists && Option.isSome(yield* (yield* openRemovals).read(`${cluster}-${id}`))
+})
+
+/** All clusters share this bucket. Its name cannot be that of a cluster's bucket. */
+const removalsBucket = "glomers-removed"
+
+const openRemovals = Bucket.open(removalsBucket, Schema.Boolean)
 
 /** Describes the first difference between a node and the record of its cluster. */
 const difference = (candidate: Candidate, record: ClusterRecord): string | undefined => {

@@ -2,7 +2,7 @@
  * Runs a node of a cluster on NATS. It does not wait for an `init` as Maelstrom would send it: it derives its identity
  * from the cluster's record and its lease, and sends the `init` to itself.
  */
-import { Effect, Latch, Layer, Queue } from "effect"
+import { Duration, Effect, Latch, Layer, Queue } from "effect"
 import { type Body, Init, type Message, MessageId } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Handlers from "../../src/services/node/Handlers.ts"
@@ -23,24 +23,19 @@ import * as NatsStores from "./NatsStores.ts"
 import * as NatsTransport from "./NatsTransport.ts"
 
 /** The cluster that a process joins, and the node that it becomes. */
-export interface Membership {
+export interface Membership extends Lease.Names {
   readonly cluster: NatsCluster.ClusterName
   readonly candidate: NatsCluster.Candidate
   /** Defaults to the first free name. */
   readonly node?: NodeId | undefined
-  /** The names whose data this machine has. They come first among the free names. */
-  readonly preferred?: ReadonlyArray<NodeId>
 }
 
 /** Hooks of a process, which run once it has taken the node's name. */
 export interface Extension<E, R> {
   /** Runs before the node receives messages, for instance to lock its folder. */
-  readonly prepare: (node: NodeId) => Effect.Effect<void, E, R>
+  readonly prepare: (lease: Lease.Lease) => Effect.Effect<void, E, R>
   /** Wraps the transport of the node, for instance to add clients that are not on the network. */
-  readonly wrap: (
-    transport: Transport["Service"],
-    lease: Pick<Lease.Lease, "node" | "isPredecessorGone">
-  ) => Effect.Effect<Transport["Service"], E, R>
+  readonly wrap: (transport: Transport["Service"], lease: Lease.Lease) => Effect.Effect<Transport["Service"], E, R>
 }
 
 /**
@@ -77,7 +72,7 @@ export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never
 
 /** Joins a cluster, and returns the transport of the node that this process is until the scope closes. */
 export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
-  { candidate, cluster, node, preferred }: Membership,
+  { candidate, cluster, node, ...names }: Membership,
   { prepare, wrap }: Extension<E, R> = { prepare: () => Effect.void, wrap: Effect.succeed }
 ) {
   const { nodes, replicas } = yield* NatsCluster.join(cluster, candidate)
@@ -95,10 +90,8 @@ export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
   }
   yield* NatsStores.replicate(cluster, replicas)
   yield* ClusterUse.begin(cluster)
-  const lease = yield* Lease.take(cluster, nodes, node, preferred).pipe(
-    Effect.provideService(Bucket.Replicas, replicas)
-  )
-  yield* Effect.raceFirst(prepare(lease.node), lease.lost)
+  const lease = yield* Lease.take(cluster, nodes, node, names).pipe(Effect.provideService(Bucket.Replicas, replicas))
+  yield* Effect.raceFirst(prepare(lease), lease.lost)
   const network = whileHeld(lease, yield* NatsTransport.make(cluster, lease.node))
   const { countingRequests, transport } = yield* NatsFaults.makeTransport(cluster, lease.node, network)
   const lost = Effect.raceFirst(lease.lost, closed)
@@ -154,6 +147,9 @@ const initialised = Effect.fnUntraced(function* (
 
 /** Cannot clash with a real address: it starts like a client's id but contains a space. */
 const host = NodeId.make("c init")
+
+/** How long a client waits. That is longer than a node waits for its peers, so the node can still report its result. */
+export const clientTimeout: Duration.Duration = Duration.seconds(5)
 
 /** A client of a cluster, which calls its nodes and services until the scope closes. */
 export const makeClient = Effect.fn("NatsNode.makeClient")(function* (cluster: NatsCluster.ClusterName) {

@@ -4,6 +4,7 @@ import type { Challenge, Strategy } from "../../src/challenges/Challenge.ts"
 import { defaultStrategy, findStrategy, offered } from "../../src/challenges/Challenge.ts"
 import { challenges, find, ids } from "../../src/challenges/registry.ts"
 import { officialChallenges } from "./Challenges.ts"
+import * as DiskChoice from "../../src/services/storage/DiskChoice.ts"
 import type { DurabilityLevel } from "../../src/services/storage/Storage.ts"
 import { type CannotRun, cannotRun } from "./CannotRun.ts"
 
@@ -76,33 +77,30 @@ export const choose = Effect.fnUntraced(function* (
   )
 })
 
-/** Whether a node of a strategy uses a folder if it has one. It then runs at `synced`, unless a level is named. */
-export const usesFolder = ({ levels }: Strategy, durability: Option.Option<DurabilityLevel>): boolean =>
-  levels?.includes("synced") === true && Option.getOrElse(durability, () => "synced") === "synced"
-
-/**
- * Remarks on a strategy that other flags have replaced, on a `--durability` that it does not implement, and on a
- * `--data-dir` that it does not use.
- */
-export const remarks = (
-  { id }: Challenge,
-  strategy: NamedStrategy,
-  durability: Option.Option<DurabilityLevel>,
-  dataDir: Option.Option<string> = Option.none()
-): ReadonlyArray<string> => [
-  ...(strategy.replacement === undefined ? [] : [`${id} --strategy ${strategy.name} is now ${strategy.replacement}`]),
-  ...Option.toArray(durability)
-    .filter((level) => !(strategy.levels ?? ["memory"]).includes(level))
-    .map((level) => {
-      const detail = strategy.levels === undefined ? "" : ` ${level} (it implements ${strategy.levels.join(" and ")})`
-      return `without effect on ${id} ${strategy.name}: --durability${detail}`
-    }),
-  ...(Option.isNone(dataDir) || usesFolder(strategy, durability) ? [] : [unusedFolder(id, strategy, durability)])
-]
-
-const unusedFolder = (id: string, strategy: NamedStrategy, durability: Option.Option<DurabilityLevel>): string => {
-  const level = usesFolder(strategy, Option.none())
-    ? ` with --durability ${Option.getOrElse(durability, () => "")}`
-    : ""
-  return `${id} ${strategy.name} stores nothing in --data-dir${level}`
+/** The level and the folder of a strategy's node. Its remarks also name a strategy that other flags have replaced. */
+export const disk = (
+  { id }: Pick<Challenge, "id">,
+  { levels, name, replacement }: NamedStrategy,
+  { dataDir = Option.none(), durability, hasUsualFolder }: DiskFlags
+): DiskChoice.DiskChoice => {
+  const flags = {
+    dataDir: Option.getOrUndefined(dataDir),
+    durability: Option.getOrUndefined(durability),
+    hasUsualFolder
+  }
+  const choice = DiskChoice.make({ name: `${id} ${name}`, levels }, flags)
+  const replaced = replacement === undefined ? [] : [`${id} --strategy ${name} is now ${replacement}`]
+  return { ...choice, remarks: [...replaced, ...choice.remarks] }
 }
+
+interface DiskFlags extends Pick<DiskChoice.Flags, "hasUsualFolder"> {
+  readonly durability: Option.Option<DurabilityLevel>
+  readonly dataDir?: Option.Option<string>
+}
+
+/** The remarks of {@link disk} for a test, whose nodes have simulated disks. */
+export const remarks = (
+  challenge: Challenge,
+  strategy: NamedStrategy,
+  durability: Option.Option<DurabilityLevel>
+): ReadonlyArray<string> => disk(challenge, strategy, { durability }).remarks

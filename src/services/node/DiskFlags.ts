@@ -4,30 +4,62 @@
  * That program may read its arguments too, even these two. So they have an effect only when the node opens a fold or a
  * log. A `Durability` or a `Storage` that the node's layer provides wins.
  */
-import { Context, Effect, Layer, Schema } from "effect"
+import { Context, Effect, type FileSystem, Layer, type Path, Result, Schema } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
+import type * as DataFolder from "../storage/DataFolder.ts"
+import * as DiskChoice from "../storage/DiskChoice.ts"
 import { DataDirectory, Durability, DurabilityLevel, durabilityLevels } from "../storage/Durability.ts"
 import { Storage, StorageOfNode } from "../storage/Storage.ts"
 import { StorageError } from "../storage/StorageError.ts"
 
-/** The settings that these arguments of a program ask for. A folder implies `synced`, unless they name a level. */
-export const layer = (args: ReadonlyArray<string>): Layer.Layer<never> => {
-  const directory = valueOf("--data-dir", args)
-  const level = valueOf("--durability", args) ?? (directory === undefined ? "memory" : "synced")
-  if (!Schema.is(DurabilityLevel)(level)) {
-    return refusing(`--durability is "${level}", expected one of: ${durabilityLevels.join(", ")}`)
-  }
-  if (directory === "") {
-    return refusing("--data-dir requires a folder")
-  }
-  return Layer.merge(Layer.succeed(Durability, level), directory === undefined ? Layer.empty : storingIn(directory))
+/** The variable in which `glomers bridge` names the directory for a program without `--data-dir`. */
+export const usualDirectoryVariable = "GLOMERS_DATA_DIR"
+
+export interface Options {
+  /** The directory for a node whose arguments name none. */
+  readonly usualDirectory?: string | undefined
+  /** The strategy that the program runs, if its levels are known. */
+  readonly strategy?: DiskChoice.Subject | undefined
 }
 
-const storingIn = (directory: string): Layer.Layer<never> =>
-  Layer.merge(
-    Layer.succeed(DataDirectory, directory),
-    Layer.succeed(StorageOfNode, (node) => onFirstUse(storageIn(directory, node)))
+/** The settings that these arguments of a program ask for. */
+export const layer = (args: ReadonlyArray<string>, { strategy, usualDirectory }: Options = {}): Layer.Layer<never> => {
+  const flags = parse(args)
+  if (Result.isFailure(flags)) {
+    return refusing(flags.failure)
+  }
+  const { dataDir } = flags.success
+  const hasUsualFolder = usualDirectory !== undefined
+  const { folder, level, remarks } = DiskChoice.make(strategy ?? anyProgram, { ...flags.success, hasUsualFolder })
+  return Layer.mergeAll(
+    Layer.succeed(Durability, level),
+    // A named folder is offered at every level, because the program may open a log or set its own level.
+    dataDir !== undefined
+      ? storing((node) => storageIn(({ layer }) => layer(dataDir, node)))
+      : folder === "usual"
+        ? storing((node) => storageIn(({ layerOfBridge }) => layerOfBridge(usualDirectory!, node)))
+        : Layer.empty,
+    // Only the folds of an unknown program can tell whether they are stored.
+    strategy === undefined
+      ? Layer.succeed(DataDirectory, dataDir)
+      : Layer.effectDiscard(Effect.forEach(remarks, (remark) => Effect.logWarning(remark)))
   )
+}
+
+/** A program of which nothing is known. Its folds decide what each level means. */
+export const anyProgram: DiskChoice.Subject = { name: "this program", levels: durabilityLevels }
+
+/** The two flags among the arguments of a program, or their fault. */
+export const parse = (args: ReadonlyArray<string>): Result.Result<DiskChoice.Flags, string> => {
+  const [dataDir, durability] = [valueOf("--data-dir", args), valueOf("--durability", args)]
+  if (durability !== undefined && !Schema.is(DurabilityLevel)(durability)) {
+    return Result.fail(`--durability is "${durability}", expected one of: ${durabilityLevels.join(", ")}`)
+  }
+  return dataDir === "" ? Result.fail("--data-dir requires a folder") : Result.succeed({ dataDir, durability })
+}
+
+const storing = (storageOf: (node: NodeId) => Layer.Layer<Storage, StorageError>): Layer.Layer<never> =>
+  Layer.succeed(StorageOfNode, (node) => onFirstUse(storageOf(node)))
 
 /** Makes every fold ask for its log, and every log fail to open. A program that opens neither is not affected. */
 const refusing = (text: string): Layer.Layer<never> =>
@@ -47,8 +79,10 @@ const valueOf = (flag: string, args: ReadonlyArray<string>): string | undefined 
   return next.startsWith("--") ? "" : next
 }
 
-/** The node's folder in the directory. Its code is loaded on demand, so a node without a disk starts sooner. */
-const storageIn = (directory: string, node: NodeId): Layer.Layer<Storage, StorageError> =>
+/** The storage in a node's folder. Its code is loaded on demand, so a node without a disk starts sooner. */
+const storageIn = (
+  open: (module: typeof DataFolder) => Layer.Layer<Storage, StorageError, FileSystem.FileSystem | Path.Path>
+): Layer.Layer<Storage, StorageError> =>
   Effect.promise(() =>
     Promise.all([
       import("../storage/DataFolder.ts"),
@@ -56,8 +90,8 @@ const storageIn = (directory: string, node: NodeId): Layer.Layer<Storage, Storag
       import("@effect/platform-node/NodePath")
     ])
   ).pipe(
-    Effect.map(([DataFolder, NodeFileSystem, NodePath]) =>
-      Layer.provide(DataFolder.layer(directory, node), [NodeFileSystem.layer, NodePath.layer])
+    Effect.map(([module, NodeFileSystem, NodePath]) =>
+      Layer.provide(open(module), [NodeFileSystem.layer, NodePath.layer])
     ),
     Layer.unwrap
   )

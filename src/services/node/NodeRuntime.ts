@@ -1,6 +1,7 @@
-/** Runs a node as the main program of a Node.js process. Only this module needs the package `@effect/platform-node`. */
+/** Runs a node as the main program of a Node.js process. Only that needs the package `@effect/platform-node`. */
 import type { Layer } from "effect"
 import type { Node } from "../Node.ts"
+import { launch } from "./launch.ts"
 import type { NodeLayer, Stores } from "./NodeProgram.ts"
 
 /**
@@ -8,15 +9,12 @@ import type { NodeLayer, Stores } from "./NodeProgram.ts"
  * Logs go to stderr. `stores` are the node's storage services, by default those of Maelstrom.
  *
  * The program obeys `--durability` and `--data-dir`, as `glomers node` does, and leaves other arguments alone. With
- * `--data-dir data`, the node `n0` keeps its folds in the folder `data/n0`.
+ * `--data-dir data`, the node `n0` keeps its folds in the folder `data/n0`. Under `glomers bridge`, it has a folder by
+ * default.
  *
  * ```ts
  * NodeRuntime.runMain(Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) }))
  * ```
  */
-export const runMain = <E>(behaviour: NodeLayer<E>, stores?: Layer.Layer<Stores, never, Node>): void => {
-  // Loaded on demand, so that tests of nodes do not need the platform.
-  void Promise.all([import("./NodeProcess.ts"), import("./DiskFlags.ts")]).then(([program, flags]) =>
-    program.runMain(behaviour, stores, flags.layer(process.argv.slice(2)))
-  )
-}
+export const runMain = <E>(behaviour: NodeLayer<E>, stores?: Layer.Layer<Stores, never, Node>): void =>
+  launch(behaviour, { stores })

@@ -1,6 +1,7 @@
 /** The folder of one node in the directory that `--data-dir` names. */
-import { Effect, FileSystem, Layer, Path, type PlatformError } from "effect"
+import { Effect, FileSystem, Layer, Path, type PlatformError, Schedule, type Scope } from "effect"
 import { makeFolders, ownerOnly } from "./Files.ts"
+import { lock } from "./lock.ts"
 import { Storage } from "./Storage.ts"
 import { StorageError } from "./StorageError.ts"
 
@@ -19,6 +20,42 @@ export const layer = (
       yield* Effect.mapError(create(folder), StorageError.because)
       return Layer.provide(Layer.effect(Storage, Effect.map(Storage, reporting)), storageIn(folder))
     })
+  )
+
+/**
+ * The storage in the folder that `glomers bridge` gives a program by default. A paused predecessor may still have that
+ * folder, so the node waits for it.
+ */
+export const layerOfBridge = (
+  directory: string,
+  node: string
+): Layer.Layer<Storage, StorageError, FileSystem.FileSystem | Path.Path> =>
+  layer(directory, node, (folder) =>
+    Layer.tap(Storage.layer(folder), () =>
+      Effect.andThen(lockOnceFree(node, folder), Effect.logInfo(`${node} keeps its data in ${folder}`))
+    )
+  ).pipe(
+    Layer.catch(({ text }) =>
+      Layer.effect(Storage, Effect.fail(new StorageError({ text: `${text}; after --, ${alternatives}` })))
+    )
+  )
+
+/** The ways on for a node that cannot use its usual folder. */
+export const alternatives = "name another folder with --data-dir, or run without a disk with --durability memory"
+
+/** Locks a node's folder until the scope closes. Waits while another process has it, and logs that. */
+export const lockOnceFree = (
+  node: string,
+  folder: string
+): Effect.Effect<void, StorageError, FileSystem.FileSystem | Scope.Scope> =>
+  lock(folder).pipe(
+    Effect.catchTag("FolderInUse", ({ text }) =>
+      Effect.andThen(
+        Effect.logWarning(`${node} waits for its folder: ${text}`),
+        Effect.retry(lock(folder), { while: ({ _tag }) => _tag === "FolderInUse", schedule: Schedule.spaced(100) })
+      )
+    ),
+    Effect.mapError(({ text }) => new StorageError({ text }))
   )
 
 /** The path of a node's folder. The node's id is escaped, since it may have characters that a name must not have. */

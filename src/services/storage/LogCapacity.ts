@@ -20,7 +20,9 @@ export const capacityOf = (heap: number): number => Math.max(heap - programBytes
 /** The part of the heap that belongs to the program itself. */
 const programBytes = 32 << 20
 
-/** The rest of the heap is left for requests, for the reserve of {@link withReserve}, and for errors of the estimate. */
+/**
+ * The rest of the heap is left for requests, for the reserve of {@link withReserve}, and for errors of the estimate.
+ */
 const shareOfHeap = 0.75
 
 /**

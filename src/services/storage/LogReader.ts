@@ -19,11 +19,15 @@ export interface Contents {
   readonly olderFrames: ReadonlyArray<Uint8Array>
 }
 
-/** Reads a file. Fails if it is damaged other than by a torn write, or has a format that this release does not know. */
+/**
+ * Reads a file, or only its first frames if they have `enoughBytes`. Fails if it is damaged other than by a torn write,
+ * or has a format that this release does not know.
+ */
 export const read = Effect.fnUntraced(function* (
-  path: string
+  path: string,
+  enoughBytes = Infinity
 ): Effect.fn.Return<Contents, StorageError | PlatformError.PlatformError, FileSystem.FileSystem> {
-  const decoder = makeDecoder()
+  const decoder = makeDecoder(enoughBytes)
   const pieces = (yield* FileSystem.FileSystem).stream(path, { chunkSize: pieceBytes })
   yield* Stream.runForEachWhile(pieces, (piece) => Effect.sync(() => decoder.add(piece)))
   const contents = yield* Effect.fromResult(Result.mapError(decoder.end(), (damage) => damaged(path, damage)))
@@ -35,7 +39,7 @@ const pieceBytes = 2 ** 20
 
 /** Decodes a file from pieces that may end anywhere. */
 export interface Decoder {
-  /** Takes the next piece. Returns false once the file is certainly damaged. */
+  /** Takes the next piece. Returns false once the file is certainly damaged, or enough of it has been read. */
   add(piece: Uint8Array): boolean
   end(): Result.Result<Contents, Damage>
 }
@@ -49,7 +53,7 @@ export interface Damage {
 }
 
 /** The state of a decoder is mutable, because a file can have millions of frames. Only one call of `read` sees it. */
-export const makeDecoder = (): Decoder => {
+export const makeDecoder = (enoughBytes = Infinity): Decoder => {
   const records: Array<Schema.Json> = []
   const olderFrames: Array<Uint8Array> = []
   let [length, goodBytes] = [0, 0]
@@ -85,6 +89,10 @@ export const makeDecoder = (): Decoder => {
       olderFrames.push(bytes.subarray(0, end))
     }
     goodBytes += end
+    if (goodBytes >= enoughBytes) {
+      ;[length, rest] = [goodBytes, []]
+      return false
+    }
     rest = [bytes.subarray(end)]
     return !LogFormat.hasTooManyLines(bytes.subarray(end))
   }

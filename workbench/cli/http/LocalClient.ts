@@ -1,5 +1,5 @@
 /** A client in the same process as a node: its requests reach the node like those of any other client. */
-import { Duration, Effect, type Schema } from "effect"
+import { Effect, type Schema } from "effect"
 import { parseJson } from "../../../src/protocol/Json.ts"
 import type { Body, Message } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
@@ -7,6 +7,7 @@ import { type RpcError, TemporarilyUnavailable } from "../../../src/protocol/Rpc
 import { makePendingCalls } from "../../../src/services/node/PendingCalls.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import type { Transport } from "../../../src/services/transport/Transport.ts"
+import { clientTimeout } from "../../nats/NatsNode.ts"
 
 export interface LocalClient {
   /** Sends a request to the node and waits for the body of its reply, for as long as Maelstrom's clients do. */
@@ -30,7 +31,7 @@ export const make = (
             send({ src: self, dest: node, body: { ...payload, type, msg_id } })
           )
         },
-        Effect.provideService(Policy.RpcTimeout, timeout)
+        Effect.provideService(Policy.RpcTimeout, clientTimeout)
       )
     },
     transport: {
@@ -49,9 +50,6 @@ export const make = (
     }
   }
 }
-
-/** Longer than the timeout between nodes, so that the node can still report the result of the request. */
-const timeout = Duration.seconds(5)
 
 /** Copies a message, as sending it would. It may contain a list to which the node still appends. */
 const copy = (message: Message): Message => parseJson(JSON.stringify(message)) as Message

@@ -1,5 +1,5 @@
 /**
- * Serves the requests of a node's workload over HTTP: `POST /send` with the fields of the request as JSON returns the
+ * Serves the requests of a node over HTTP: `POST /send` with the fields of the request as JSON returns the
  * fields of the reply.
  */
 import { Array, ByteSize, Context, Effect, Layer, Predicate, Result, Schema, Struct } from "effect"
@@ -7,12 +7,14 @@ import { HttpIncomingMessage, HttpRouter, HttpServerResponse, type HttpServerReq
 import { HttpApi, HttpApiEndpoint, HttpApiGroup, HttpApiSchema, HttpApiSwagger, OpenApi } from "effect/http-api"
 import type { Challenge } from "../../../src/challenges/Challenge.ts"
 import { parseJson } from "../../../src/protocol/Json.ts"
+import { Init } from "../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import { type Payload, toJson } from "../../../src/protocol/Payload.ts"
 import type { AnyRpc } from "../../../src/protocol/Rpc.ts"
 import { MalformedRequest, NotSupported, catalogue, toBody, type RpcError } from "../../../src/protocol/RpcError.ts"
 import type { Transport } from "../../../src/services/transport/Transport.ts"
 import { payloadOf } from "../../data/Bodies.ts"
+import type { Lease } from "../../nats/Lease.ts"
 import { version } from "../../plan/Version.ts"
 import type { AnyWorkload } from "../../workloads/Workload.ts"
 import { workloads } from "../../workloads/Workloads.ts"
@@ -21,27 +23,44 @@ import * as Listener from "./Listener.ts"
 import * as LocalClient from "./LocalClient.ts"
 
 /**
- * Serves a node until the scope ends, and returns the transport on which the node must run. Fails with `CannotRun` if
- * the port is taken.
+ * Serves a node until the scope ends, and returns the transport on which the node must run. Without a `challenge`, the
+ * node gets a request of any type. Fails with `CannotRun` if the port is taken.
  */
 export const serveNode = Effect.fn("serveNode")(function* (
   address: HttpAddress,
-  { id, title, workload }: Challenge,
-  node: NodeId,
+  challenge: Challenge | undefined,
+  { answering, node }: Pick<Lease, "answering" | "node">,
   network: Transport["Service"]
 ) {
-  const { client, transport } = LocalClient.make(node, network)
-  const { rpcs, summary = "" }: AnyWorkload = workloads[workload]
-  const calls = routes(`${node}: ${id}, ${title}`, summary, rpcs.calls, client)
+  const local = LocalClient.make(node, network)
+  const client: LocalClient.LocalClient = { call: (type, payload) => answering(local.client.call(type, payload)) }
   const announce = Effect.fnUntraced(function* (url: string) {
     yield* Effect.logInfo(`${node} answers at ${url}`)
     if (!Listener.isLocal(address.host)) {
       yield* Effect.logWarning(`Every client that can reach this machine can send requests to ${node}`)
     }
   })
+  const calls = challenge === undefined ? anyRoutes(client) : routesOf(challenge, node, client)
   yield* Layer.build(Listener.serve(calls, address, "port 0", announce))
-  return transport
+  return local.transport
 })
+
+const routesOf = ({ id, title, workload }: Challenge, node: NodeId, client: LocalClient.LocalClient) => {
+  const { rpcs, summary = "" }: AnyWorkload = workloads[workload]
+  return routes(`${node}: ${id}, ${title}`, summary, rpcs.calls, client)
+}
+
+/** `POST /<type>` for every type except `init`, which only the cluster may send. */
+const anyRoutes = (client: LocalClient.LocalClient) => {
+  const unknown = refusal(new NotSupported({ text: "there is no such call, expected a POST to /<type>" }), 404)
+  return HttpRouter.add("*", "/*", (request) =>
+    Effect.flatMap(HttpRouter.params, ({ "*": type = "" }) =>
+      request.method !== "POST" || type === "" || type === Init.type
+        ? Effect.succeed(unknown)
+        : answer(client, type, request)
+    )
+  )
+}
 
 const make = (title: string, description: string, calls: ReadonlyArray<AnyRpc>) => {
   const [first, ...others] = calls.map(endpoint)

@@ -14,7 +14,7 @@ export const parameters = {
   bin: Flag.String("bin").pipe(Flag.withDescription("The program, which speaks Maelstrom's protocol")),
   transport: NatsFlags.server,
   cluster: NatsFlags.cluster,
-  ...Struct.pick(ofNode, ["node", "nodes", "replicas", "login"])
+  ...Struct.pick(ofNode, ["node", "nodes", "replicas", "http", "login"])
 }
 
 export const bridge = Command.make("bridge", parameters).pipe(
@@ -25,8 +25,8 @@ export const bridge = Command.make("bridge", parameters).pipe(
       description: "Run one of three nodes; glomers services provides their stores"
     },
     {
-      command: "glomers bridge --bin ./main.ts --cluster locks --nodes 3 --node n0 -- --data-dir data",
-      description: "Run a node that has calls of its own, and pass arguments to its program"
+      command: "glomers bridge --bin ./main.ts --cluster locks --nodes 3 --node n0 --http 8080 -- --data-dir data",
+      description: "Serve a node with calls of its own over HTTP, and pass arguments to its program"
     }
   ])
 )

@@ -12,6 +12,7 @@ import { encoder, toJson } from "../../../../src/protocol/Payload.ts"
 import type { AnyRpc } from "../../../../src/protocol/Rpc.ts"
 import type { RpcError } from "../../../../src/protocol/RpcError.ts"
 import { services } from "../../../../src/protocol/Services.ts"
+import * as Policy from "../../../../src/services/Policy.ts"
 import { payloadOf } from "../../../data/Bodies.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
 import * as NatsFlags from "../../command-flags/NatsFlags.ts"
@@ -29,7 +30,10 @@ export const callNode = (input: Input<typeof parameters>) =>
       Effect.mapError((error) => cannotRun(`invalid ${type} request: ${explain(error)}`))
     )
     const client = yield* NatsNode.makeClient(cluster)
-    const reply = yield* Effect.mapError(client.call(rpc, node, payload), (error) => cannotRun(describe(node, error)))
+    const reply = yield* client.call(rpc, node, payload).pipe(
+      Effect.provideService(Policy.RpcTimeout, NatsNode.clientTimeout),
+      Effect.mapError((error) => cannotRun(describe(node, error)))
+    )
     // The reply of a bridged node is decoded as the whole body.
     yield* Console.log(JSON.stringify(payloadOf(encoder(rpc.reply)(reply))))
   }).pipe(Effect.scoped, NatsFlags.connected(input.transport, input.login))

@@ -1,11 +1,9 @@
 /** `glomers cluster`: starts all nodes of a cluster on this machine, and deletes the data of a cluster. */
-import { Console, Effect, FileSystem, Option, Struct } from "effect"
+import { Console, Effect, Option, Struct } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
-import { describe } from "../../../../src/services/storage/Files.ts"
 import * as NatsCluster from "../../../nats/NatsCluster.ts"
-import { cannotRun } from "../../../plan/CannotRun.ts"
 import { http } from "../../command-flags/CommonFlags.ts"
-import * as DefaultDataDirectory from "../../command-flags/DefaultDataDirectory.ts"
+import * as DefaultDataDirectory from "../../member/DefaultDataDirectory.ts"
 import * as NatsFlags from "../../command-flags/NatsFlags.ts"
 import { parameters as ofNode } from "../../command-flags/nodeParameters.ts"
 
@@ -41,15 +39,14 @@ export const remove = Command.make(
     login: NatsFlags.login
   },
   Effect.fn("glomers.cluster.remove")(function* ({ cluster, transport, login }) {
-    const fileSystem = yield* FileSystem.FileSystem
-    const id = yield* NatsFlags.connected(transport, login)(NatsCluster.remove(cluster))
+    const lockFolders = (id: string) => DefaultDataDirectory.lockAll(DefaultDataDirectory.pathOf(cluster, id))
+    const id = yield* NatsFlags.connected(transport, login)(NatsCluster.remove(cluster, lockFolders))
     yield* Console.log(`${cluster} is removed, with all that was in its stores`)
-    const directory = Option.isSome(id) ? yield* DefaultDataDirectory.pathOf(cluster, id.value) : undefined
-    if (directory !== undefined && (yield* Effect.isSuccess(fileSystem.access(directory)))) {
-      yield* Effect.mapError(fileSystem.remove(directory, { recursive: true }), (error) => cannotRun(describe(error)))
+    const directory = Option.isSome(id) ? DefaultDataDirectory.pathOf(cluster, id.value) : undefined
+    if (directory !== undefined && (yield* DefaultDataDirectory.remove(directory))) {
       yield* Console.log(`${directory} is removed, with the data of its nodes on this machine`)
     }
-  })
+  }, Effect.scoped)
 ).pipe(
   Command.withDescription("Delete a stopped cluster: its stores, and its default folder on this machine"),
   Command.withExamples([

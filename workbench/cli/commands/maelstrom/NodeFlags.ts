@@ -1,5 +1,6 @@
 /** `--durability` and `--data-dir`, which go to the nodes instead of Maelstrom. */
 import { Effect, FileSystem, Option, Path } from "effect"
+import type { DiskChoice } from "../../../../src/services/storage/DiskChoice.ts"
 import * as Files from "../../../../src/services/storage/Files.ts"
 import { type CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
 import * as Arguments from "../../../plan/test-flags/Arguments.ts"
@@ -7,9 +8,13 @@ import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
 /** Fails with `CannotRun` if the nodes would refuse the flags, or if several tests would share their data. */
-export const check = ({ dataDir, durability, flags }: Input<typeof parameters>): Effect.Effect<void, CannotRun> => {
-  if (Option.contains(durability, "synced") && Option.isNone(dataDir)) {
-    return Effect.fail(cannotRun("--durability synced requires --data-dir"))
+export const check = (
+  { dataDir, flags }: Input<typeof parameters>,
+  disks: ReadonlyArray<DiskChoice>
+): Effect.Effect<void, CannotRun> => {
+  const [problem] = disks.flatMap((disk) => disk.problem ?? [])
+  if (problem !== undefined) {
+    return Effect.fail(cannotRun(problem))
   }
   if (Option.isSome(dataDir) && Number(Arguments.values(flags).get("--test-count")?.at(-1)) > 1) {
     return Effect.fail(cannotRun("--data-dir excludes --test-count: each test would start with the data of the last"))

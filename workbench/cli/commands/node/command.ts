@@ -7,7 +7,7 @@ import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
 import { abortRateProblem } from "../../../plan/test-flags/TestFlags.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
 import { remark } from "../../output/Output.ts"
-import * as DataDirectory from "./DataDirectory.ts"
+import * as DataDirectory from "../../member/DataDirectory.ts"
 import { parameters } from "../../command-flags/nodeParameters.ts"
 import { runNode } from "./startNode.ts"
 
@@ -22,8 +22,13 @@ export const node = Command.make(
       return yield* cannotRun(problem)
     }
     const chosen = yield* ChallengeLookup.strategy(challenge, Option.getOrUndefined(strategy))
-    if (Option.contains(durability, "synced") && Option.isNone(dataDir) && Option.isNone(transport)) {
-      return yield* cannotRun("--durability synced requires --data-dir")
+    const disk = ChallengeLookup.disk(challenge, chosen, {
+      dataDir,
+      durability,
+      hasUsualFolder: Option.isSome(transport)
+    })
+    if (disk.problem !== undefined) {
+      return yield* cannotRun(disk.problem)
     }
     const ofCluster = ["cluster", "node", "nodes", "replicas", "http"] as const
     const given = ofCluster.find((flag) => Option.isSome<unknown>(input[flag]))
@@ -34,20 +39,15 @@ export const node = Command.make(
     if (Option.isSome(transport) && Option.isSome(dataDir) && Option.isNone(node)) {
       return yield* cannotRun("--data-dir requires --node, such as --node n0: the data belongs to one node")
     }
-    yield* remark(ChallengeLookup.remarks(challenge, chosen, durability, dataDir))
-    const hasDisk =
-      ChallengeLookup.usesFolder(chosen, durability) && (Option.isSome(dataDir) || Option.isSome(transport))
-    const level = Layer.succeed(
-      Durability,
-      Option.getOrElse(durability, () => (hasDisk ? "synced" : "memory"))
-    )
+    yield* remark(disk.remarks)
+    const level = Layer.succeed(Durability, disk.level)
     const layer = Option.isSome(abortRate) ? withAborts(chosen.layer, abortRate.value) : chosen.layer
     if (Option.isNone(transport)) {
       const storage = Option.isSome(dataDir) ? DataDirectory.layer(dataDir.value) : Layer.empty
       return yield* Effect.provide(runNode(layer), [level, storage])
     }
     const { runMember } = yield* Effect.promise(() => import("./runMember.ts"))
-    return yield* Effect.provide(runMember(layer, chosen, transport.value, input), level)
+    return yield* Effect.provide(runMember(layer, chosen, disk, transport.value, input), level)
   })
 ).pipe(
   Command.withDescription("Run one built-in node, on stdin and stdout or in a NATS cluster"),

@@ -18,9 +18,10 @@ import {
   renameSync,
   rmSync
 } from "node:fs"
-import { homedir, tmpdir } from "node:os"
+import { tmpdir } from "node:os"
 import { dirname, join, resolve } from "node:path"
 import { fileURLToPath } from "node:url"
+import { userFolder } from "../../hosts/process/userFolder.ts"
 import { isExecutable } from "./Executable.ts"
 
 export interface Library {
@@ -68,7 +69,7 @@ const libraryIn = (folder: string): Library => ({
 
 /** The user's cache, and a folder in `/tmp` in case that cache is not usable, as in many containers. */
 const cacheFolders = (): ReadonlyArray<string> => [
-  resolve(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "glomers-lockstep"),
+  join(userFolder("XDG_CACHE_HOME"), "glomers-lockstep"),
   resolve(tmpdir(), `glomers-lockstep-${process.geteuid!()}`)
 ]
 

@@ -1,7 +1,9 @@
+import { globSync } from "node:fs"
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Queue, Schedule } from "effect"
 import { ClusterName, subject } from "../../../../nats/NatsCluster.ts"
+import { testEnvironment } from "../../../../nats/ClusterUse.ts"
 import { Nats } from "../../../../nats/Nats.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
 import * as LogFormat from "../../../../../src/services/storage/LogFormat.ts"
@@ -109,15 +111,16 @@ describe.skipIf(!NatsServer.isInstalled)("a node whose name another process take
       const folder = yield* fileSystem.makeTempDirectoryScoped()
       const { url } = yield* NatsServer.NatsServer
       const startIn = Effect.fnUntraced(function* (data: string) {
+        const env = data.includes("test") ? testEnvironment : {}
         const flags = ["--node", n0, "--cluster", "moved", "--transport", url, "--durability", "synced"]
-        const node = yield* start(["node", "6c", "--nodes", "1", ...flags, "--data-dir", `${folder}/${data}`])
+        const node = yield* start(["node", "6c", "--nodes", "2", ...flags, "--data-dir", `${folder}/${data}`], { env })
         yield* node.errorOutput(/(n0 is up)/)
         return node
       })
       const reported = /n0 starts without the data that it had in [^:]+:(.*?):/
       const started = yield* Effect.forEach(["usual", "usual/of a test", "other", "usual"], startIn)
       yield* fileSystem.makeDirectory(`${folder}/copy/n0`, { recursive: true })
-      for (const name of ["cluster", "place"]) {
+      for (const name of ["cluster", "place", ...globSync("*.log", { cwd: `${folder}/usual/n0` })]) {
         yield* fileSystem.copyFile(`${folder}/usual/n0/${name}`, `${folder}/copy/n0/${name}`)
       }
       started.push(yield* startIn("copy"))

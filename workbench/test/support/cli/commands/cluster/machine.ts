@@ -8,7 +8,8 @@ export const machine = Effect.fnUntraced(function* () {
   const { url } = yield* NatsServer.NatsServer
   const state = yield* temporaryDirectory
   const env = { XDG_STATE_HOME: state }
-  const argumentsOf = (line: string) => [...line.split(" "), "--transport", url, "--cluster", "demo"]
+  const argumentsOf = (line: string) =>
+    line.replace(/ -- |$/, (end) => ` --transport ${url} --cluster demo${end}`).split(" ")
   const run = (line: string) => Process.run(argumentsOf(line), env)
   return {
     state,

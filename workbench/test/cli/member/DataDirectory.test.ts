@@ -3,12 +3,12 @@ import { assert, layer } from "@effect/vitest"
 import { Context, Effect, Exit, FileSystem, Layer, Path, Schema } from "effect"
 import { systemError } from "effect/PlatformError"
 import { constants } from "node:os"
-import * as DataDirectory from "../../../../cli/commands/node/DataDirectory.ts"
-import { NodeId } from "../../../../../src/protocol/NodeId.ts"
-import * as LogFormat from "../../../../../src/services/storage/LogFormat.ts"
-import { Storage, StorageOfNode } from "../../../../../src/services/storage/Storage.ts"
-import * as LogRecorder from "../../../../../test/support/services/LogRecorder.ts"
-import { withReadLimit } from "../../../../../test/support/services/storage/withReadLimit.ts"
+import * as DataDirectory from "../../../cli/member/DataDirectory.ts"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import * as LogFormat from "../../../../src/services/storage/LogFormat.ts"
+import { Storage, StorageOfNode } from "../../../../src/services/storage/Storage.ts"
+import * as LogRecorder from "../../../../test/support/services/LogRecorder.ts"
+import { withReadLimit } from "../../../../test/support/services/storage/withReadLimit.ts"
 
 layer(NodeServices.layer)("--data-dir", (it) => {
   it.effect("syncs the parent of a new folder, so the folder survives a power failure", () =>

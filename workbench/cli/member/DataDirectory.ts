@@ -1,10 +1,10 @@
 /** `--data-dir`: the directory that contains one data folder per node. */
-import { Effect, FileSystem, Layer, Option, type Path, Schedule } from "effect"
-import * as DataFolder from "../../../../src/services/storage/DataFolder.ts"
-import { Storage, StorageOfNode } from "../../../../src/services/storage/Storage.ts"
-import { lock } from "../../../../src/services/storage/lock.ts"
-import * as LogReader from "../../../../src/services/storage/LogReader.ts"
-import { type FolderInUse, StorageError } from "../../../../src/services/storage/StorageError.ts"
+import { Effect, FileSystem, Layer, Option, type Path } from "effect"
+import * as DataFolder from "../../../src/services/storage/DataFolder.ts"
+import { Storage, StorageOfNode } from "../../../src/services/storage/Storage.ts"
+import { lock } from "../../../src/services/storage/lock.ts"
+import * as LogReader from "../../../src/services/storage/LogReader.ts"
+import { StorageError } from "../../../src/services/storage/StorageError.ts"
 
 /**
  * The storage of each node is the folder `<directory>/<node id>`. `storageIn` is `Storage.layer` for a node that has
@@ -45,7 +45,7 @@ export const check = Effect.fn("DataDirectory.check")(
  * while a paused predecessor holds the lock: once resumed, that process finds that it was replaced, and ends. Fails if
  * a node of another cluster holds the lock.
  *
- * Logs a warning if the data is from an earlier cluster of the same name. Returns whether the folder is new.
+ * Logs a warning if the data is from an earlier cluster of the same name.
  */
 export const claim = Effect.fn("DataDirectory.claim")(function* (directory: string, node: string, created: string) {
   const fileSystem = yield* FileSystem.FileSystem
@@ -53,13 +53,7 @@ export const claim = Effect.fn("DataDirectory.claim")(function* (directory: stri
   const file = `${folder}/cluster`
   const before = yield* Effect.option(fileSystem.readFileString(file))
   const isOurs = Option.contains(before, created)
-  const inUse = (error: StorageError | FolderInUse) => isOurs && error._tag === "FolderInUse"
-  yield* Effect.catchIf(lock(folder), inUse, ({ text }) =>
-    Effect.andThen(
-      Effect.logWarning(`${node} waits for its folder: ${text}`),
-      Effect.retry(lock(folder), { while: inUse, schedule: Schedule.spaced(100) })
-    )
-  )
+  yield* isOurs ? DataFolder.lockOnceFree(node, folder) : lock(folder)
   if (Option.isSome(before) && !isOurs) {
     yield* Effect.logWarning(
       `${folder} has the data of an earlier cluster, which was created at ${before.value}: ${node} continues with it. ` +
@@ -67,5 +61,4 @@ export const claim = Effect.fn("DataDirectory.claim")(function* (directory: stri
     )
   }
   yield* Effect.mapError(fileSystem.writeFileString(file, created), StorageError.because)
-  return Option.isNone(before)
 })

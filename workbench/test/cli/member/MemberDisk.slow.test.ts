@@ -1,0 +1,186 @@
+/** A node of a cluster never starts empty in silence, and no command destroys its data. */
+import { cpSync, globSync, mkdirSync, renameSync, statSync, writeFileSync } from "node:fs"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import * as NatsServer from "../../../testbed/NatsServer.ts"
+import { Bundle } from "../../support/cli/Bundle.ts"
+import { machine } from "../../support/cli/commands/cluster/machine.ts"
+import { temporaryDirectory } from "../../support/cli/Printed.ts"
+import * as Process from "../../support/cli/Process.ts"
+
+const services = Layer.mergeAll(NatsServer.layer(), Bundle.layer, NodeServices.layer)
+
+const onServer = (test: () => Generator<any, void, any>) =>
+  Effect.gen(test).pipe(Effect.scoped, Effect.provide(services)) as Effect.Effect<void>
+
+const fixtures = `${import.meta.dirname}/../../fixtures/nodes`
+const bridged = (flags: string, program: string) =>
+  `bridge --bin ${process.execPath} ${flags} -- ${fixtures}/${program}`
+
+const lin = { write: 'n0 write {"key":1,"value":77}', read: 'n0 read {"key":1}' }
+const set = { write: 'n0 broadcast {"message":77}', read: "n0 read" }
+
+/** Nodes whose peers cannot give their data back. */
+const owners = [
+  { name: "a node of Raft", line: (flags: string) => `node lin-kv ${flags}`, ...lin },
+  { name: "a node with a local fold", line: (flags: string) => `node 3a ${flags}`, ...set },
+  { name: "a bridged local fold", line: (flags: string) => bridged(flags, "folds.ts local"), ...set }
+]
+
+const everything = (folder: string) => globSync("**/*", { cwd: folder })
+
+describe.skipIf(!NatsServer.isInstalled).each(owners)("$name", ({ line, read, write }) => {
+  it.live("refuses an empty or outdated folder before it takes the name, but takes a copy or a marked folder", () =>
+    onServer(function* () {
+      const [{ call, run, start }, root] = [yield* machine(), yield* temporaryDirectory]
+      const inFolder = (name: string) => `${line("--nodes 1 --node n0")} --data-dir ${root}/${name}`
+      const first = yield* start(inFolder("data"), "n0")
+      yield* call(write)
+      const { code, stderr } = yield* run(inFolder("date"))
+      assert.strictEqual(code, 2)
+      assert.match(stderr, /lacks the data that n0 had in \S+\/data, .* mkdir -p \S+\/date\/n0\/replaced/)
+      assert.deepStrictEqual(globSync("*", { cwd: root }), ["data"])
+      assert.include(yield* call(read), "77")
+      yield* first.stop
+
+      cpSync(`${root}/data`, `${root}/copy`, { recursive: true })
+      const moved = yield* start(inFolder("copy"), "n0")
+      assert.include(yield* call(read), "77")
+      yield* moved.stop
+      assert.include((yield* run(inFolder("data"))).stderr, "lacks the data")
+
+      mkdirSync(`${root}/new/n0/replaced`, { recursive: true })
+      yield* (yield* start(inFolder("new"), "n0")).stop
+      assert.notInclude(everything(`${root}/new`), "n0/replaced")
+      assert.strictEqual(statSync(`${root}/new/n0`).mode & 0o777, 0o700)
+    })
+  )
+
+  it.live("keeps its data in its default folder, and lets no spare without that data take its name", () =>
+    onServer(function* () {
+      const [here, there] = [yield* machine(), yield* machine()]
+      const first = yield* here.start(line("--nodes 1"), "n0")
+      yield* here.call(write)
+      yield* first.stop
+      const spare = yield* there.start(line("--nodes 1"))
+      yield* spare.errorOutput(/(does not become n0)/)
+      assert.isEmpty(everything(there.state))
+      yield* here.start(line("--nodes 1"), "n0")
+      assert.include(yield* here.call(read), "77")
+    })
+  )
+
+  it.live("refuses a new folder if its server has lost the cluster, and continues once the old one is renamed", () =>
+    onServer(function* () {
+      const [server, { call, run, start, state }] = [yield* NatsServer.NatsServer, yield* machine()]
+      const empty = yield* server.backUp
+      yield* server.start
+      const first = yield* start(line("--nodes 1"), "n0")
+      yield* Effect.andThen(call(write), first.stop)
+      yield* server.kill.pipe(Effect.andThen(empty), Effect.andThen(server.start))
+      const before = everything(state)
+      yield* run(line("--nodes 1"))
+      const { stderr } = yield* run(line("--nodes 1"))
+      const [, old, next] = /whose data is in (\S+)\. .* to (\S+)\. /.exec(stderr) ?? assert.fail(stderr)
+      assert.deepStrictEqual(everything(state), before)
+      renameSync(old!, next!)
+      yield* start(line("--nodes 1"), "n0")
+      assert.include(yield* call(read), "77")
+    })
+  )
+})
+
+describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
+  it.live.each([
+    { name: "built in", line: (flags: string) => `node 3b ${flags}` },
+    { name: "bridged", line: (flags: string) => bridged(flags, "folds.ts gossip") }
+  ])("that is $name starts empty with a warning if its peers have its data", ({ line }) =>
+    onServer(function* () {
+      const [here, there] = [yield* machine(), yield* machine()]
+      const first = yield* here.start(line("--nodes 2 --node n0"), "n0")
+      yield* Effect.andThen(here.call(set.write), first.stop)
+      const next = yield* there.start(line("--nodes 2 --node n0"), "n0")
+      yield* next.errorOutput(/(n0 starts without the data)/)
+    })
+  )
+
+  it.live("starts beside the folder of a cluster of the same name on another server", () =>
+    onServer(function* () {
+      const { call, start, state } = yield* machine()
+      yield* Effect.andThen(start("node 3a --nodes 1", "n0"), call(set.write))
+      const { url } = yield* NatsServer.make()
+      const line = `node 3a --nodes 1 --cluster demo --transport ${url}`
+      yield* (yield* Process.start(line.split(" "), { env: { XDG_STATE_HOME: state } })).errorOutput(/(n0 is up)/)
+      assert.lengthOf(globSync("glomers/clusters/*", { cwd: state }), 2)
+    })
+  )
+
+  it.live("keeps its disk under a level that is without effect", () =>
+    onServer(function* () {
+      const { call, start } = yield* machine()
+      const line = "cluster up lin-kv --nodes 1 --durability replicated"
+      const first = yield* start(line, "n0")
+      yield* Effect.andThen(call(lin.write), first.stop)
+      yield* start(line, "n0")
+      assert.include(yield* call(lin.read, /error 20/), "77")
+    })
+  )
+
+  it.live("explains a default folder that its bridged fold cannot use", () =>
+    onServer(function* () {
+      const { run, state } = yield* machine()
+      writeFileSync(`${state}/glomers`, "")
+      assert.match((yield* run(bridged("--nodes 1", "folds.ts local"))).stderr, /--data-dir.*--durability memory/)
+    })
+  )
+
+  it.live("keeps its folder from cluster remove while it is paused", () =>
+    onServer(function* () {
+      const { call, remove, start } = yield* machine()
+      const node = yield* start("node 3a --nodes 1", "n0")
+      yield* Effect.andThen(call(set.write), node.signal("SIGSTOP"))
+      yield* Effect.addFinalizer(() => node.signal("SIGCONT"))
+      const { stderr } = yield* Effect.repeat(remove, {
+        until: (ending: any) => !ending.stderr.includes("end the nodes")
+      })
+      assert.match(stderr, /nothing is removed: .*n0 is in use by process/)
+      yield* node.signal("SIGCONT")
+      assert.include(yield* call(set.read), "77")
+    })
+  )
+
+  it.live.each([
+    ["3a", { type: "broadcast", message: 77 }],
+    ["3b", { type: "broadcast", message: 77 }],
+    ["lin-kv", { type: "write", key: 1, value: 77 }]
+  ] as const)("of %s is tested with an old folder only if no client has written to it", ([challenge, request]) =>
+    onServer(function* () {
+      const [{ remove, run, start }, root] = [yield* machine(), yield* temporaryDirectory]
+      for (const requests of [[], [request]]) {
+        const flags = `--data-dir ${root}/${requests.length}`
+        const earlier = yield* Process.start(`node ${challenge} ${flags}`.split(" "))
+        for (const body of [{ type: "init", node_id: "n0", node_ids: ["n0"] }, ...requests]) {
+          yield* earlier.write(`${JSON.stringify({ src: "c1", dest: "n0", body: { ...body, msg_id: 1 } })}\n`)
+          yield* earlier.line
+        }
+        yield* Effect.andThen(earlier.endInput, earlier.ending)
+        const line = `node ${challenge} --nodes 1 --node n0 ${flags}`
+        yield* (yield* start(line, "n0")).stop
+        const node = yield* start(line, "n0")
+        const { code, stderr } = yield* run(`test --time-limit 2 --rate 60 --recovery 1 --nemesis= --out ${root}/store`)
+        assert.strictEqual(stderr.includes("has started with a client's data"), requests.length > 0, stderr)
+        assert.strictEqual(code, 2 * requests.length)
+        yield* Effect.andThen(node.stop, remove)
+      }
+    })
+  )
+
+  it.live("reports the lack of a majority to glomers call", () =>
+    onServer(function* () {
+      const { run, start } = yield* machine()
+      yield* start("node lin-kv --nodes 3", "n0")
+      assert.include((yield* run(`call ${lin.read}`)).stderr, "no leader that a majority follows (error 11)")
+    })
+  )
+})
