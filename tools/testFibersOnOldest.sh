@@ -28,7 +28,7 @@ export default {
   resolve: {
     alias: [
       { find: /^glomers$/, replacement: `${root}/src/index.ts` },
-      { find: /^glomers\/(protocol|raft|replication)$/, replacement: `${root}/src/$1.ts` },
+      { find: /^glomers\/(client|protocol|raft|replication)$/, replacement: `${root}/src/$1.ts` },
       { find: /^glomers\/(.*)$/, replacement: `${root}/workbench/exports/$1.ts` }
     ]
   },

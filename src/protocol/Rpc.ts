@@ -60,7 +60,7 @@ export type Reply<R extends AnyRpc> = R["reply"]["Type"]
 
 /**
  * Makes an RPC from its name and payload fields, with documentation if other programs use it too. The type of the reply
- * is the request's with `_ok`, as in Maelstrom.
+ * is the request's with `_ok`, as in Maelstrom. Throws if `payload` has another key than `request` and `reply`.
  *
  * ```ts
  * const Echo = Rpc.make("echo", { request: { echo: Schema.Json }, reply: { echo: Schema.Json } })
@@ -77,9 +77,15 @@ export function make<
 ): Rpc<Type, Request, Reply>
 export function make(
   type: string,
-  { reply = {}, request = {} }: { readonly request?: Schema.Struct.Fields; readonly reply?: Schema.Struct.Fields } = {},
+  payload: { readonly request?: Schema.Struct.Fields; readonly reply?: Schema.Struct.Fields } = {},
   documentation?: Documentation
 ): Rpc {
+  // Node runs TypeScript unchecked, and an option such as Effect's `success` would leave the reply without fields.
+  const { reply = {}, request = {}, ...others } = payload
+  const [unknown] = Object.keys(others)
+  if (unknown !== undefined) {
+    throw new TypeError(`Rpc.make("${type}") has the unknown option ${unknown}, expected request or reply`)
+  }
   return {
     type,
     replyType: `${type}_ok`,

@@ -82,3 +82,12 @@ describe("Rpc", () => {
     Schema.decodeUnknownSync(ping.reply)({ type: "ping_ok", in_reply_to: 1 })
   })
 })
+
+describe("Rpc.make", () => {
+  it.each(["success", "payload", "error", "replies"])("refuses the unknown option %s", (option) => {
+    assert.throws(
+      () => Rpc.make("get", { request: {}, [option]: {} }),
+      `unknown option ${option}, expected request or reply`
+    )
+  })
+})

@@ -110,6 +110,18 @@ describe("a strict replica that is behind", () => {
 })
 
 describe("a node of Raft", () => {
+  it.effect("logs the entry and the tag of a command on which apply throws, but not its data", () =>
+    Effect.gen(function* () {
+      const log = LogRecorder.make()
+      const command = Schema.TaggedStruct("Reserve", { guest: Schema.String })
+      const fold = { name: "seats", initial: 0, command, element: Schema.Int, snapshot: () => [], restore: () => 0 }
+      const { apply } = yield* Application.make({ ...fold, apply: () => assert.fail("a bug") }, 3)
+      yield* apply({ _tag: "Reserve", guest: "secret" }, 17).pipe(Effect.exit, Effect.provide(log.layer))
+      assert.match(log.entries[0]!.text, /entry 17, which is the command Reserve.*continues from the same folders/)
+      assert.notInclude(JSON.stringify(log.entries), "secret")
+    })
+  )
+
   it.effect("tries a postponed snapshot again after the given number of commands", () =>
     Effect.gen(function* () {
       const { apply, snapshot } = yield* Application.make(
@@ -126,7 +138,7 @@ describe("a node of Raft", () => {
       )
       const take = snapshot(Result.succeed)
       assert.isUndefined(yield* take)
-      const snapshots = yield* Effect.forEach([1, 2, 3], (command) => Effect.andThen(apply(command), take))
+      const snapshots = yield* Effect.forEach([1, 2, 3], (command) => Effect.andThen(apply(command, command), take))
       assert.deepStrictEqual(snapshots, [undefined, undefined, [3]])
     }).pipe(Effect.provide(LogRecorder.make().layer))
   )

@@ -6,6 +6,7 @@ import { Effect } from "effect"
 import { Command } from "effect/cli"
 import { chaos } from "./chaos.ts"
 import { checkers } from "./checkers.ts"
+import { client } from "./client.ts"
 import { fuzz } from "./fuzz.ts"
 import { node } from "./node.ts"
 import { pinpoint } from "./pinpoint.ts"
@@ -16,7 +17,7 @@ import { workbench } from "./workbench.ts"
 
 Command.make("bench").pipe(
   Command.withDescription("Measure the built program"),
-  Command.withSubcommands([node, chaos, workbench, checkers, search, planted, pinpoint, soak, fuzz]),
+  Command.withSubcommands([node, client, chaos, workbench, checkers, search, planted, pinpoint, soak, fuzz]),
   Command.run({ version: "" }),
   Effect.provide(NodeServices.layer),
   NodeRuntime.runMain

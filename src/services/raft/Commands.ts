@@ -59,7 +59,7 @@ const applyOnce = (server: Server, { command, request }: Proposal): void => {
       pending.delete(request.number)
       Proposals.onApplied(server, awaited)
     }
-    emit(server, { _tag: "Apply", command, number: awaited && request.number })
+    emit(server, { _tag: "Apply", index: server.applied, command, number: awaited && request.number })
   }
 }
 

@@ -41,8 +41,13 @@ export type Action =
   | { readonly _tag: "Checkpoint"; readonly changes: ReadonlyArray<Change> }
   /** Requests the event `Synced` with this term and index after everything stored so far is on the disk. */
   | { readonly _tag: "Sync"; readonly term: number; readonly index: number }
-  /** Applies a command to the application's state. `number` is set if a client of this node waits for the result. */
-  | { readonly _tag: "Apply"; readonly command: Schema.Json; readonly number: number | undefined }
+  /** Applies the command at an index of the log. `number` is set if a client of this node waits for the result. */
+  | {
+      readonly _tag: "Apply"
+      readonly index: number
+      readonly command: Schema.Json
+      readonly number: number | undefined
+    }
   /** Replaces the application's state with the state in a snapshot. */
   | { readonly _tag: "Restore"; readonly elements: ReadonlyArray<Schema.Json> }
   /** Requests the application's current state, as the event `SnapshotTaken` before any other event, or not at all. */

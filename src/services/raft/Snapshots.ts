@@ -39,7 +39,9 @@ export const takeIfDue = (server: Server): void => {
   }
 }
 
-/** Whether the journal is running out of room. A peer that is catching up delays that snapshot by an election timeout. */
+/**
+ * Whether the journal is running out of room. A peer that is catching up delays that snapshot by an election timeout.
+ */
 const mustMakeRoom = (server: Server): boolean => {
   const { applied, journal, now, settings, snapshot } = server
   if (applied === snapshot.lastIncluded.index || !LogCapacity.isCrowded(journal)) {
@@ -91,7 +93,9 @@ const lastAcknowledged = (server: Server): ReadonlyArray<number> =>
 const withinJournal = ({ applied, journal, log }: Server, lowest: number): number =>
   lastBeyond(log, [lowest, applied], journal.capacity / 16, LogCapacity.heapBytesOf)
 
-/** The highest index above `lowest` whose entry and all later entries up to `highest` exceed `room`, or else `lowest`. */
+/**
+ * The highest index above `lowest` whose entry and all later entries up to `highest` exceed `room`, or else `lowest`.
+ */
 const lastBeyond = (
   log: RaftLog.RaftLog,
   [lowest, highest]: readonly [number, number],
