@@ -49,7 +49,9 @@ describe("a local fold at the level replicated", () => {
   it.effect("works on a node without peers", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(layer("local"), { ...options, nodeIds: ["n0"], id: "n0" })
-      assert.deepStrictEqual(yield* node.call(Registers.write, { key: 1, version: 1, value: 7 }), {})
+      const entry = { key: 1, version: 1, value: 7 }
+      yield* node.call(Registers.write, entry)
+      assert.deepStrictEqual(yield* node.call(Registers.read, {}), { entries: [entry] })
     })
   )
 })
