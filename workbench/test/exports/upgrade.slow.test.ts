@@ -1,8 +1,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem } from "effect"
+import { Effect } from "effect"
 import { globSync } from "node:fs"
-import { resolve } from "node:path"
 import manifest from "../../../package.json" with { type: "json" }
 import { temporaryDirectory } from "../support/cli/Printed.ts"
 import * as Packed from "../support/exports/Packed.ts"
@@ -16,7 +15,8 @@ const packCommit = Effect.fnUntraced(function* (commit: string) {
   const folder = yield* temporaryDirectory
   yield* run(".", "git", "archive", "--prefix", "sources/", "--output", `${folder}/sources.tar`, commit)
   yield* run(folder, "tar", "xf", "sources.tar")
-  yield* (yield* FileSystem.FileSystem).symlink(resolve("node_modules"), `${folder}/sources/node_modules`)
+  // The commit needs its own dependencies, because its sources may not compile with today's types.
+  yield* run(`${folder}/sources`, "npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund")
   yield* run(`${folder}/sources`, "npm", "pack", "--pack-destination", folder)
   return globSync(`${folder}/*.tgz`)[0]!
 })
