@@ -269,8 +269,9 @@ describe.skipIf(browserPath === undefined)("the workshop's editor", () => {
         const files = ["node-logs/", "//localhost/a", "\\\\localhost/a", "http://localhost", " javascript:0"]
         const smallest = { page: "//localhost/b", inWords: "Two steps", steps: [], again: "" }
         const code = `import { Node } from "./maelstrom.mjs"
-          const post = globalThis.postMessage.bind(globalThis)
-          globalThis.postMessage = (answer) => {
+          const worker = Function("return this")()
+          const post = worker.postMessage.bind(worker)
+          worker.postMessage = (answer) => {
             Object.assign(answer.run?.data.summary ?? {}, ${JSON.stringify({ whole: "javascript:0", files, smallest })})
             post(answer)
           }
