@@ -50,7 +50,7 @@ describe.skipIf(!NatsServer.isInstalled)("the lock service of the manual", () =>
       )
       yield* run(cwd, "node_modules/.bin/tsc", ...tsc, "raftLockClient.ts")
       writeFileSync(`${cwd}/wrong.ts`, wrongField)
-      const refusal = yield* ending(cwd, "node_modules/.bin/tsc", ...tsc, "wrong.ts")
+      const refusal = yield* ending({}, cwd, "node_modules/.bin/tsc", ...tsc, "wrong.ts")
       assert.include(JSON.stringify(refusal), "'name' does not exist")
 
       // The commands run as they are written, except that they get free ports.
