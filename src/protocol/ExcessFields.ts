@@ -1,5 +1,6 @@
 /** Finds the fields of a value that its schema does not declare, and therefore does not write. */
 import { Predicate, Result, Schema, type SchemaIssue } from "effect"
+import { isContainer } from "./Changes.ts"
 import * as StoredSchema from "./StoredSchema.ts"
 
 export interface ExcessField {
@@ -32,3 +33,26 @@ const fieldsIn = (issue: SchemaIssue.Issue, path: ExcessField["path"]): Readonly
       return []
   }
 }
+
+/**
+ * A text by which a field is recognised in a rebuilt state: its name, and the first levels of its value. The order of
+ * elements may differ there, and a value may link to the whole state, so neither counts.
+ */
+export const summaryOf = ({ path, value }: ExcessField): string => `${String(path.at(-1))} ${outlineOf(value, 2)}`
+
+const outlineOf = (value: unknown, levels: number): string => {
+  if (!isContainer(value)) {
+    return Predicate.isFunction(value) || Predicate.isSymbol(value) ? typeof value : `${typeof value} ${String(value)}`
+  }
+  if (levels === 0 || value instanceof Date) {
+    return value instanceof Date ? `date ${value.getTime()}` : "object"
+  }
+  const size = Array.isArray(value) ? value.length : value instanceof Map || value instanceof Set ? value.size : 0
+  const parts =
+    size > maxParts ? [] : value instanceof Map || value instanceof Set ? [...value.entries()] : Object.entries(value)
+  const outlines = (parts.length > maxParts ? [] : parts).map((part) => part.map((each) => outlineOf(each, levels - 1)))
+  return `${Math.max(size, parts.length)} {${outlines.map(String).toSorted().join()}}`
+}
+
+/** A larger value is known only by its size. */
+const maxParts = 32

@@ -76,6 +76,13 @@ class Exact extends Schema.Class<Exact>("Exact")({ ...Tens.fields, ones: Schema.
 const lossy: ReadonlyArray<Design & { name: string; warning: RegExp }> = [
   { name: "a field", warning: /would lose the field \[0\]\.ones\./, element: Tens, toElement: split, toCount: join },
   {
+    name: "a field that comes back with another value",
+    warning: /would lose the field \[0\]\.rest\./,
+    element: Tens,
+    toElement: (count) => ({ tens: Math.floor(count / 10), rest: { ones: count % 10 } }),
+    toCount: ({ rest, tens }) => join({ ...rest, tens })
+  },
+  {
     name: "a field inside a map",
     warning: /would lose the field .*\.ones\./,
     element: Schema.HashMap(Schema.String, Tens),
@@ -96,6 +103,14 @@ const Count = Schema.Struct({ count: Schema.Int })
 
 const harmless: ReadonlyArray<Design & { name: string }> = [
   { name: "a field that it computes again", toElement: (count: number) => ({ count, half: new Set([count / 2]) }) },
+  {
+    name: "a long chain",
+    toElement: (count: number) => ({ count, last: Array.range(1, 20_000).reduce((next: unknown) => ({ next }), count) })
+  },
+  {
+    name: "an object with a closure and a symbol",
+    toElement: (count: number) => ({ count, tools: { get: () => count, id: Symbol("id") } })
+  },
   { name: "a function", toElement: (count: number) => ({ count, get: () => count }) },
   { name: "a field that is undefined", toElement: (count: number) => ({ count, note: undefined }) }
 ].map((design) => Object.assign(design, { element: Count, toCount: ({ count }: { count: number }) => count }))
@@ -147,7 +162,7 @@ describe.each(Object.entries(kinds))("a %s fold", (_, open) => {
 })
 
 describe("a replica whose snapshot would lose a field", () => {
-  it.effect("does not send that snapshot to a restarted peer", () =>
+  it.effect("warns, and still helps a restarted peer, which would otherwise stay empty", () =>
     Effect.gen(function* () {
       const log = LogRecorder.make()
       const settings = outsideOfTests(log.layer)
@@ -157,8 +172,8 @@ describe("a replica whose snapshot would lose a field", () => {
       })
       yield* Effect.andThen(Effect.replicateEffect(cluster.call("n0", Calls.add, {}), 29), TestClock.adjust("1 minute"))
       yield* Effect.andThen(cluster.restart("n1"), TestClock.adjust("2 seconds"))
-      assert.notStrictEqual((yield* cluster.call("n1", Calls.count, {})).count, 20)
-      assert.isTrue(log.entries.some(({ text }) => lossy[0]!.warning.test(text)))
+      assert.strictEqual((yield* cluster.call("n1", Calls.count, {})).count, 20)
+      assert.isTrue(log.entries.some(({ text }) => text.includes("loses the field [0].ones")))
     })
   )
 })

@@ -47,7 +47,7 @@ export const layer = (args: ReadonlyArray<string>, { strategy, usualDirectory }:
 }
 
 /** A program of which nothing is known. Its folds decide what each level means. */
-export const anyProgram: DiskChoice.Subject = { name: "this program", levels: durabilityLevels }
+const anyProgram: DiskChoice.Subject = { name: "this program", levels: durabilityLevels }
 
 /** The two flags among the arguments of a program, or their fault. */
 export const parse = (args: ReadonlyArray<string>): Result.Result<DiskChoice.Flags, string> => {

@@ -4,7 +4,7 @@ import * as LogReader from "../../../src/services/storage/LogReader.ts"
 
 export interface Journal {
   /** `replica` is the journal of `Replicated.gossip`. A `local` journal may also be a log of `Storage`. */
-  readonly kind: "empty" | "local" | "raft" | "replica"
+  readonly kind: "empty" | "foreign" | "local" | "raft" | "replica"
   /** Whether it has a command or an item. The items of some replicas are only promises between nodes. */
   readonly hasWrites: boolean
 }
@@ -20,12 +20,15 @@ export const pathsIn = (folder: string): Effect.Effect<ReadonlyArray<string>, ne
 export const allIn = (folder: string): Effect.Effect<ReadonlyArray<Journal>, never, FileSystem.FileSystem> =>
   Effect.flatMap(pathsIn(folder), Effect.forEach(inspect))
 
-/** Reads the beginning of a journal. A file in another format, which a bridged program may write, counts as empty. */
+/** Reads the beginning of a journal. A file in another format, which a bridged program may write, is `foreign`. */
 export const inspect = Effect.fnUntraced(function* (
   path: string
 ): Effect.fn.Return<Journal, never, FileSystem.FileSystem> {
   const contents = yield* Effect.option(LogReader.read(path, enoughBytes))
-  const { goodBytes = 0, records = [] } = Option.getOrUndefined(contents) ?? {}
+  if (Option.isNone(contents)) {
+    return { kind: "foreign", hasWrites: false }
+  }
+  const { goodBytes, records } = contents.value
   const isLong = goodBytes >= enoughBytes
   if (records.some(isOfRaft)) {
     return { kind: "raft", hasWrites: isLong || records.some(hasCommand) }

@@ -69,35 +69,37 @@ export const make = Effect.fnUntraced(function* ({ candidate, cluster, node }: M
       place.settle,
       dataDir === undefined ? DefaultDataDirectory.nameServer(directory, server) : Effect.void
     ).pipe(Effect.provideContext(services))
-    yield* keepRecorded({ ...place, settle }, lease, options.isReplica === undefined)
+    yield* keepRecorded({ ...place, settle }, lease, options.isReplica)
   })
   return { directory, names, prepare }
 })
 
 /**
  * Records a node's place as soon as its folder has a journal, because a node that never gets one has no data to lose.
- * With `needsKind`, it also records whether all journals are those of replicas, which only a written journal shows.
+ * It also records whether the node is a replica. Of a bridged program, only its written journals show that.
  */
-const keepRecorded = Effect.fnUntraced(function* (place: Place.Place, { isHeld }: Lease, needsKind: boolean) {
+const keepRecorded = Effect.fnUntraced(function* (
+  place: Place.Place,
+  { isHeld }: Lease,
+  isReplica: boolean | undefined
+) {
   const kinds = new Map<string, Journals.Journal["kind"]>()
-  let [isSettled, isDone] = [false, false]
+  let isDone = false
   let recorded: boolean | undefined
   const look = Effect.gen(function* () {
-    const paths = isDone ? [] : yield* Journals.pathsIn(place.folder)
-    if (paths.length === 0 || !isHeld()) {
+    const paths = isDone || !isHeld() ? [] : yield* Journals.pathsIn(place.folder)
+    for (const path of paths.filter((each) => (kinds.get(each) ?? "empty") === "empty")) {
+      kinds.set(path, isReplica === undefined ? (yield* Journals.inspect(path)).kind : isReplica ? "replica" : "local")
+    }
+    const known = [...kinds.values()].filter((kind) => kind !== "foreign")
+    if (paths.length === 0 || known.length === 0) {
       return
     }
-    if (needsKind) {
-      for (const path of paths.filter((each) => (kinds.get(each) ?? "empty") === "empty")) {
-        kinds.set(path, (yield* Journals.inspect(path)).kind)
-      }
-      const isOnlyReplica = [...kinds.values()].every((kind) => kind === "replica")
-      yield* isOnlyReplica === recorded ? Effect.void : place.recordKind(isOnlyReplica)
-      recorded = isOnlyReplica
-    }
-    yield* isSettled ? Effect.void : place.settle
-    isSettled = true
-    isDone = ![...kinds.values()].includes("empty")
+    const isOnlyReplica = known.every((kind) => kind === "replica" || kind === "empty")
+    yield* isOnlyReplica === recorded ? Effect.void : place.recordKind(isOnlyReplica)
+    yield* recorded === undefined ? place.settle : Effect.void
+    recorded = isOnlyReplica
+    isDone = !isOnlyReplica || !known.includes("empty")
   })
   yield* look
   const { remind } = yield* Nats

@@ -37,9 +37,11 @@ export const of = Effect.fnUntraced(function* (
   // A folder of 0.10.13 names no place.
   const named = Option.getOrUndefined(yield* Effect.option(fileSystem.readFileString(file)))
   const hasJournal = (yield* Journals.pathsIn(folder)).length > 0
-  const lacksData = latest !== undefined && !(hasJournal && (latest === here || (named ?? latest) === latest))
-  const mayLackData =
-    !lacksData || (isReplica ?? (yield* read(kindKey)) === "true") || (yield* Effect.isSuccess(fileSystem.access(mark)))
+  // 0.11.0 recorded no kind, and recorded a place even if its node then failed to start.
+  const kind = yield* read(kindKey)
+  const isWhole = hasJournal || (kind === undefined && named === latest)
+  const lacksData = latest !== undefined && !(isWhole && (latest === here || (named ?? latest) === latest))
+  const mayLackData = !lacksData || (isReplica ?? kind === "true") || (yield* Effect.isSuccess(fileSystem.access(mark)))
 
   const wayBack = `start ${node} with that folder as its --data-dir, or with a copy of it`
   return {

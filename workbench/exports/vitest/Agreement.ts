@@ -29,7 +29,7 @@ export const make = (test: object): RaftObserver => {
     const taken = current.index % (strides.get(current.log) ?? 1) === 0 ? attempt(current.snapshot) : undefined
     if (taken === undefined || Result.isFailure(taken)) {
       // Snapshots that lose a field would hide a difference in that field.
-      if (taken?.failure.losesField) {
+      if (taken?.failure.lossy !== undefined) {
         throw new Error(taken.failure.text)
       }
       return

@@ -116,14 +116,29 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
     })
   )
 
-  it.live("keeps its disk under a level that is without effect", () =>
+  it.live.each([
+    "cluster up lin-kv --nodes 1",
+    `bridge --bin ${process.execPath} --nodes 1 -- src/challenges/main.ts lin-kv`
+  ])("keeps its disk under a level that is without effect: %s", (command) =>
     onServer(function* () {
       const { call, start } = yield* machine()
-      const line = "cluster up lin-kv --nodes 1 --durability replicated"
+      const line = `${command} --durability replicated`
       const first = yield* start(line, "n0")
       yield* Effect.andThen(call(lin.write), first.stop)
       yield* start(line, "n0")
       assert.include(yield* call(lin.read, /error 20/), "77")
+    })
+  )
+
+  it.live("that is bridged may move without a journal that is empty, or without a log file of another kind", () =>
+    onServer(function* () {
+      const [{ start }, root] = [yield* machine(), yield* temporaryDirectory]
+      mkdirSync(`${root}/old/n0`, { recursive: true })
+      writeFileSync(`${root}/old/n0/debug.log`, "a line of text that is no record\n")
+      for (const name of ["old", "new"]) {
+        yield* (yield* start(bridged("--nodes 2 --node n0", `folds.ts gossip --data-dir ${root}/${name}`), "n0")).stop
+      }
+      assert.include(everything(root), "new/n0/values.log")
     })
   )
 
