@@ -197,6 +197,28 @@ describe.skipIf(browserPath === undefined)("the form of a test", () => {
       })
     }
 
+    for (const [from, to] of [
+      ["3b", "3c"],
+      ["3c", "3d"]
+    ]) {
+      test(`forgets the choices that were taken back in ${from}`, forms[0], from, {}, async (page) => {
+        for (const name of ["partition", "partition", "Strict:", "Strict:"]) {
+          await field(page, name).click()
+        }
+        await menu(page, "Neighbours").selectOption("line")
+        await menu(page, "Neighbours").selectOption("grid")
+        await menu(page, "Challenge").selectOption(to)
+        assert.deepStrictEqual(await shownIn(page), {})
+      })
+    }
+
+    test("keeps a ticked fault across a challenge that has it anyway", forms[0], "3b", {}, async (page) => {
+      await field(page, "partition").check()
+      await menu(page, "Challenge").selectOption("3c")
+      await menu(page, "Challenge").selectOption("3d")
+      assert.deepStrictEqual(await shownIn(page), { nemesis: "partition" })
+    })
+
     test("drops a refusal once the flags have changed", forms[0], "3b", { loss: "2" }, async (page) => {
       await runIt(page)
       await page.getByRole("alert").waitFor()
