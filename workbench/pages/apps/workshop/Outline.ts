@@ -25,7 +25,8 @@ export const make = (code: string): Outline => {
   }
   const registrations = usesOf(tree, "on").map(({ call }) => call?.arguments ?? [])
   const handlers = new Map(registrations.map(([type, handler]) => [ModuleSyntax.textOf(type), handler]))
-  const earlyRead = variables.find((variable) => readsNames(variable, nameOf(node.id)) && isForGood(variable, tree))
+  const name = nameOf(node.id)
+  const earlyRead = variables.find((variable) => readsNames(variable, name) && isForGood(variable, tree, name))
   return {
     ...(!handlers.has(undefined) && { handlers: handlers as ReadonlyMap<string, Acorn.AnyNode | undefined> }),
     lacksRun: usesOf(tree, "run").every(({ isStatement }) => isStatement),
@@ -72,18 +73,29 @@ const keysOf = (pattern: Acorn.Pattern): ReadonlyArray<string | undefined> =>
 
 /** Whether the initial value of a variable has the name of the `node`, or the names of all nodes. */
 const readsNames = ({ id, init }: Acorn.VariableDeclarator, node: string | undefined): boolean => {
-  const members = (init ? evaluated(init) : []).map((part) =>
-    part.type === "MemberExpression" && nameOf(part.object) === node ? nameOf(part.property) : undefined
-  )
+  const members = (init ? evaluated(init) : []).map((part) => memberOf(node, part))
   return [...members, ...(nameOf(init) === node ? keysOf(id) : [])].some((name) => name === "id" || name === "ids")
 }
 
-/** Whether a variable gets its value before the program first waits, and never gets another value. */
-const isForGood = (variable: Acorn.VariableDeclarator, tree: Acorn.Program): boolean => {
+/** The name of the member that an expression takes from the variable `object`, if it takes one. */
+const memberOf = (object: string | undefined, part: Acorn.AnyNode): string | undefined =>
+  part.type === "MemberExpression" && nameOf(part.object) === object ? nameOf(part.property) : undefined
+
+/**
+ * Whether a variable gets its value before the program first waits, and that value is never replaced. An operator such
+ * as `+=` builds on the early value. So does an assignment to a member, unless it may fill in the names of the nodes.
+ */
+const isForGood = (variable: Acorn.VariableDeclarator, tree: Acorn.Program, node: string | undefined): boolean => {
   const assigned: Array<string> = []
-  simple(tree, {
-    AssignmentExpression: ({ left }) =>
-      void assigned.push(...variablesIn(left.type === "MemberExpression" ? left.object : left))
+  const readsIds = (part: Acorn.AnyNode): boolean =>
+    isFunction(part) && evaluated(part.body).some((each) => memberOf(node, each) === "ids")
+  ancestor(tree, {
+    AssignmentExpression: ({ left, operator, right }, _, around) => {
+      const mayFillIn = memberOf(node, right) === "id" || (around as Array<Acorn.AnyNode>).some(readsIds)
+      if (["=", "??=", "||="].includes(operator)) {
+        assigned.push(...variablesIn(left.type === "MemberExpression" && mayFillIn ? left.object : left))
+      }
+    }
   })
   return (
     !variablesIn(variable.id).some((name) => assigned.includes(name)) &&

@@ -138,16 +138,19 @@ export const adviceOn = (id: string, run: Judged, code: string | undefined): str
     return inWords(mistake)
   }
   const outline = Outline.make(code)
-  const early =
-    outline.earlyRead &&
-    `Line ${outline.earlyRead} runs before the node has its name and knows the others. Read node.id and node.ids in a function that answers requests.`
   return (
     untypedIn(data) ??
     unheardIn(data, outline) ??
     (problem && (crashIn(problem) ?? mistakes[problem.name]?.(problem, data, outline))) ??
-    (early || question)
+    earlyReadIn(outline) ??
+    question
   )
 }
+
+const earlyReadIn = ({ earlyRead }: Outline.Outline): string | undefined =>
+  earlyRead === undefined
+    ? undefined
+    : `Line ${earlyRead} runs before the node has its name and knows the others. Read node.id and node.ids in a function that answers requests.`
 
 const noHandler = (type: string): string =>
   `Your program has no handler for “${type}”: node.on("${type}", …) is missing.`
@@ -270,28 +273,29 @@ const mistakes: Record<string, (problem: Evidence, data: Data, outline: Outline.
 }
 
 /** Explains an answer that is not an object, is empty, or contains a set. */
-const formOf = ({ messages }: Evidence, { handlers }: Outline.Outline): string | undefined => {
+const formOf = ({ messages }: Evidence, outline: Outline.Outline): string | undefined => {
   const answer = messages.findLast(({ role }) => role === "wrong" || role === "reply")
   if (answer === undefined) {
     return undefined
   }
   const { fields, type } = decode(answer.message.body)
   const asked = type.replace(/_ok$/, "")
+  const hint = earlyReadIn(outline) ?? whereFields
   if (Object.keys(fields).length === 0) {
-    const handler = handlers?.get(asked)
+    const handler = outline.handlers?.get(asked)
     if (Outline.takesSenderForBody(handler)) {
       return `The answer to “${asked}” is empty: the function gets the sender first, and then the body: (src, body) => …`
     }
     return Outline.returnsNothing(handler)
       ? `The function for “${asked}” returns no object. Is “return” missing? After =>, an object needs parentheses: ({ … }).`
-      : `The answer to “${asked}” is empty: what it returns is undefined, or has no field with a value. ${whereFields}`
+      : `The answer to “${asked}” is empty: what it returns is undefined, or has no field with a value. ${hint}`
   }
   if ("0" in fields) {
     return `The function for “${asked}” returns a text or a list. It has to return an object, as in “What clients send”.`
   }
   return JSON.stringify(fields["messages"]) === "{}"
     ? "A Set arrives as {}, since JSON has no sets. [...set] makes a list of it."
-    : whereFields
+    : hint
 }
 
 const whereFields = "“What clients send” lists the fields of each answer."

@@ -269,7 +269,10 @@ node.on("txn", (src, { txn }) => {
     tellingOne("const others = [() => node.ids]", "others[0]()"),
     tellingOne("const Others = class { all = node.ids }", "new Others().all"),
     tellingOne('const text = "node.id" // Not node.ids.', "node.ids"),
-    tellingOne('let others = node.ids\nnode.on("init", () => void (others = node.ids))', "others")
+    tellingOne('let others = node.ids\nnode.on("init", () => void (others = node.ids))', "others"),
+    tellingOne('let me = node.id\nnode.on("init", () => void (me ||= node.id))', "node.ids"),
+    tellingOne('const own = { id: node.id }\nnode.on("init", () => void (own.id = node.id))', "node.ids"),
+    tellingOne('const all = [...node.ids]\nnode.on("init", () => node.ids.forEach((id, at) => (all[at] = id)))', "all")
   ])("names no mistake that the program lacks, however it is written: %j", (program) =>
     Effect.gen(function* () {
       const [plain, written] = [test("3b", tellingOne("", "node.ids")), test("3b", program)]
@@ -288,6 +291,35 @@ node.on("txn", (src, { txn }) => {
     Effect.gen(function* () {
       const { code, run } = test("3b", program)
       assert.match(adviceOn("3b", yield* run, code), advice)
+    })
+  )
+
+  it.effect.each([
+    {
+      use: "a table whose entries grow",
+      challenge: "4",
+      program: `const counts = Object.fromEntries(node.ids.map((id) => [id, 0]))
+node.on("add", (src, { delta }) => { counts[node.id] += delta })
+node.on("read", () => ({ value: Object.values(counts).reduce((sum, count) => sum + count, 0) }))`
+    },
+    {
+      use: "a table whose entries are replaced",
+      challenge: "3b",
+      program: `const outbox = Object.fromEntries(node.ids.map((id) => [id, []]))
+${broadcast("outbox[to].push(message)").replace("of node.ids", "in outbox")}
+node.on("news", (src, { all }) => void seen.push(...all))
+setInterval(() => { for (const to in outbox) { node.send(to, { type: "news", all: outbox[to] }); outbox[to] = [] } }, 100)`
+    },
+    {
+      use: "a number that grows",
+      challenge: "2",
+      program: 'let next = node.ids.indexOf(node.id)\nnode.on("generate", () => ({ id: (next += node.ids.length) }))'
+    },
+    { use: "an answer", challenge: "2", program: 'const me = node.id\nnode.on("generate", () => ({ id: me }))' }
+  ])("names the line that reads the names too early for $use", ({ challenge, program }) =>
+    Effect.gen(function* () {
+      const { code, run } = test(challenge, program)
+      assert.include(adviceOn(challenge, yield* run, code), "Line 4 runs before the node has its name")
     })
   )
 
