@@ -5,5 +5,6 @@
 link=node_modules/.bin/node
 if [ -L $link ] && ! $link --version >/dev/null; then
   echo "The Node 26 in node_modules cannot start on this system, so the Node on the PATH is used instead." >&2
-  rm $link
+  # The workbench would otherwise continue on that binary.
+  rm $link node_modules/node/bin/node
 fi

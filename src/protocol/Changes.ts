@@ -11,28 +11,35 @@ export interface Change {
 }
 
 /** The parts of `written` that `read` does not have unchanged. A field that is `undefined` counts as absent. */
-export const between = (written: unknown, read: unknown, seen = new Set<unknown>()): ReadonlyArray<Change> => {
-  if (written === read || Object.is(written, read) || seen.has(written)) {
+export const between = (written: unknown, read: unknown): ReadonlyArray<Change> => changesIn(written, read, [])
+
+/** `around` has the containers that enclose `written`, because a decoded value may contain itself. */
+const changesIn = (written: unknown, read: unknown, around: Array<unknown>): ReadonlyArray<Change> => {
+  if (written === read || Object.is(written, read) || around.includes(written)) {
     return none
   }
   if (!isContainer(written) || !isContainer(read)) {
     return isContainer(written) ? otherClass : otherValue
   }
-  const [before, after] = [partsOf(written), partsOf(read)]
-  const changes: Array<Change> = classOf(written) === classOf(read) ? [] : [...otherClass]
+  const before = partsOf(written)
+  const after = partsOf(read)
+  const isSameClass = classOf(written) === classOf(read)
   // An instance without fields, such as a date, has its content elsewhere.
-  if (changes.length === 0 && classOf(before) !== undefined && Object.keys(before).length === 0) {
+  if (isSameClass && !Array.isArray(before) && !isPlain(before) && Object.keys(before).length === 0) {
     return Equal.equals(written, read) ? none : otherValue
   }
-  seen.add(written)
+  const changes: Array<Change> = isSameClass ? [] : [...otherClass]
+  around.push(written)
   for (const key of keysOf(before)) {
     if (key in after) {
-      between(before[key], after[key], seen).forEach(({ kind, path }) => changes.push({ path: [key, ...path], kind }))
+      for (const { kind, path } of changesIn(before[key], after[key], around)) {
+        changes.push({ path: [key, ...path], kind })
+      }
     } else if (before[key] !== undefined) {
       changes.push({ path: [key], kind: "missing" })
     }
   }
-  seen.delete(written)
+  around.pop()
   return changes
 }
 

@@ -1,5 +1,5 @@
 /** Finds the fields of a value that its schema does not declare, and therefore does not write. */
-import { Predicate, Result, Schema, type SchemaIssue } from "effect"
+import { Array, Effect, Iterable, Option, Predicate, Result, Schema, type SchemaIssue } from "effect"
 import { isContainer } from "./Changes.ts"
 import * as StoredSchema from "./StoredSchema.ts"
 
@@ -47,12 +47,21 @@ const outlineOf = (value: unknown, levels: number): string => {
   if (levels === 0 || value instanceof Date) {
     return value instanceof Date ? `date ${value.getTime()}` : "object"
   }
-  const size = Array.isArray(value) ? value.length : value instanceof Map || value instanceof Set ? value.size : 0
-  const parts =
-    size > maxParts ? [] : value instanceof Map || value instanceof Set ? [...value.entries()] : Object.entries(value)
-  const outlines = (parts.length > maxParts ? [] : parts).map((part) => part.map((each) => outlineOf(each, levels - 1)))
-  return `${Math.max(size, parts.length)} {${outlines.map(String).toSorted().join()}}`
+  // The private fields of a collection depend on how it was built, so only its items count.
+  const parts: ReadonlyArray<unknown> = Array.fromIterable(
+    Iterable.take(isCollection(value) ? value : Object.entries(value), maxParts + 1)
+  )
+  const inner = (part: unknown): string =>
+    Array.isArray(part) && part.length === 2
+      ? part.map((each) => outlineOf(each, levels - 1)).join(":")
+      : outlineOf(part, levels - 1)
+  return parts.length > maxParts ? "large" : `{${parts.map(inner).toSorted().join()}}`
 }
 
-/** A larger value is known only by its size. */
+/** Options, results and effects are iterable only for `yield*`, and reading an iterator would use it up. */
+const isCollection = (value: object): value is Iterable<unknown> =>
+  Predicate.isIterable(value) &&
+  ![Effect.isEffect, Option.isOption, Result.isResult, Predicate.hasProperty("next")].some((is) => is(value))
+
+/** All larger values count as alike. */
 const maxParts = 32

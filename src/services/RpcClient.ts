@@ -3,7 +3,7 @@
  *
  * A call is sent once. Its error is `definite` if the request has had no effect, and only then is it safe to repeat.
  */
-import { Duration, Effect, Predicate, Result, Schema } from "effect"
+import { Duration, Effect, Function, Predicate, Result, Schema } from "effect"
 import { HttpBody, HttpClient, type HttpClientError } from "effect/http"
 import { parseJson } from "../protocol/Json.ts"
 import { encoder, toJson } from "../protocol/Payload.ts"
@@ -19,6 +19,7 @@ import {
 } from "../protocol/RpcError.ts"
 import type { AnyRpcs } from "../protocol/Rpcs.ts"
 import { excerpt, explain } from "../protocol/Text.ts"
+import * as Tracing from "./Tracing.ts"
 
 /**
  * A function for each call of a group, under its type. It fails with the node's error, or with one of these:
@@ -49,7 +50,11 @@ export const make = Effect.fnUntraced(function* <R extends AnyRpc>(
   url: string | URL,
   { timeout = "10 seconds" }: Options = {}
 ): Effect.fn.Return<RpcClient<R>, never, HttpClient.HttpClient> {
-  const http = yield* HttpClient.HttpClient
+  // Spans and their headers would cost more than the rest of this client, so they need a tracer, as in a node.
+  const isTraced = yield* Tracing.isOn
+  const http = HttpClient.transformResponse(yield* HttpClient.HttpClient, (response) =>
+    isTraced ? response : Effect.provideService(response, HttpClient.TracerDisabledWhen, Function.constTrue)
+  )
   const { host, href } = new URL(url)
   const duration = Duration.fromInputUnsafe(timeout)
 

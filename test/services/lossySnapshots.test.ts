@@ -1,6 +1,6 @@
 /** A fold keeps its log instead of a snapshot or a checkpoint from which its state would not be rebuilt. */
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Cause, Effect, Exit, Fiber, HashMap, Layer, Option, Schema } from "effect"
+import { Array, Cause, Chunk, Effect, Exit, Fiber, HashMap, Layer, Option, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { Folded, Rpc, Rpcs, TestNode } from "../../src/index.ts"
 import { Raft } from "../../src/raft.ts"
@@ -101,6 +101,8 @@ const misread = {
 
 const Count = Schema.Struct({ count: Schema.Int })
 
+let turn = 0
+
 const harmless: ReadonlyArray<Design & { name: string }> = [
   { name: "a field that it computes again", toElement: (count: number) => ({ count, half: new Set([count / 2]) }) },
   {
@@ -110,6 +112,10 @@ const harmless: ReadonlyArray<Design & { name: string }> = [
   {
     name: "an object with a closure and a symbol",
     toElement: (count: number) => ({ count, tools: { get: () => count, id: Symbol("id") } })
+  },
+  {
+    name: "a chunk that is built in another way",
+    toElement: (count: number) => ({ count, all: turn++ % 2 ? Chunk.make(count, 1) : Chunk.append(Chunk.of(count), 1) })
   },
   { name: "a function", toElement: (count: number) => ({ count, get: () => count }) },
   { name: "a field that is undefined", toElement: (count: number) => ({ count, note: undefined }) }

@@ -417,8 +417,8 @@ const writeOf = ({ answer, asked: { message, sent }, value }: Access) =>
   ({ node: message.src, value: canonical(value), sent, at: answer.sent }) as const
 
 /**
- * Compares two values of a store. A missing key is undefined, and differs from null. The values may be whole databases, so
- * sorting their fields is the last resort.
+ * Compares two values of a store. A missing key is undefined, and differs from null. The values may be whole databases,
+ * so sorting their fields is the last resort.
  */
 const same = (left: unknown, right: unknown): boolean =>
   Predicate.isObjectOrArray(left) && Predicate.isObjectOrArray(right)

@@ -112,7 +112,9 @@ const columnFinder = (messages: ReadonlyArray<Traced>, all: ReadonlyArray<Writte
   }
 }
 
-/** Returns a function that finds the first rows of a shape. All shapes share one pass, which goes only as far as needed. */
+/**
+ * Returns a function that finds the first rows of a shape. All shapes share one pass, which goes only as far as needed.
+ */
 const rowSampler = (messages: ReadonlyArray<Traced>): ((shape: string) => ReadonlyArray<ReadonlyArray<unknown>>) => {
   const byShape = new Map<string, Array<ReadonlyArray<unknown>>>()
   const rowsOf = (shape: string) => getOrInsert(byShape, shape, () => [])
@@ -145,8 +147,8 @@ const rowOf = (path: ReadonlyArray<Step>): ReadonlyArray<unknown> => {
 }
 
 /**
- * Identifies a kind of row by field and length. Numbers in a field's name are ids, such as those of a backlog's entries.
- * Undefined for a pair, which is unambiguous, and for a long list.
+ * Identifies a kind of row by field and length. Numbers in a field's name are ids, such as those of a backlog's
+ * entries. Undefined for a pair, which is unambiguous, and for a long list.
  */
 const shapeOf = (body: Decoded, path: ReadonlyArray<Step>): string | undefined => {
   const { length } = rowOf(path)

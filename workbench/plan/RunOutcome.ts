@@ -30,8 +30,8 @@ export const jsonLine = (outcome: RunOutcome): string => (isJudged(outcome) ? Te
 export const isBlocked = (outcome: RunOutcome): boolean => !isJudged(outcome) && outcome.isBlocking === true
 
 /**
- * Ends a command after several runs. Fails with `Invalid` if a verdict is not valid, and otherwise with `CannotRun` if a
- * run has no verdict. `example` is such a run.
+ * Ends a command after several runs. Fails with `Invalid` if a verdict is not valid, and otherwise with `CannotRun` if
+ * a run has no verdict. `example` is such a run.
  */
 export const requireAll = (
   { runs, unjudged, valid }: Readonly<Record<"runs" | "unjudged" | "valid", number>>,

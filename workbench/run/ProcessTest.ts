@@ -6,6 +6,7 @@ import * as ProcessNodes from "../world/hosts/process/Process.ts"
 import { lacksRaceDetector } from "../world/hosts/ProgramAdvice.ts"
 import { realTime } from "../world/time/Timeline.ts"
 import * as Seeds from "../world/time/Seeds.ts"
+import { Workplace } from "../world/hosts/Workplace.ts"
 import * as TestProgram from "./TestProgram.ts"
 import type { TestOptions } from "./TestOptions.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
@@ -40,7 +41,7 @@ export const run = Effect.fn("ProcessTest.run")(function* (
   const watched: TestProgram.TestRecord = {
     ...record,
     watch,
-    hasRealFiles: true,
+    hasRealFiles: (yield* Workplace).cwd === undefined,
     ...(lacksRaceDetector(program.bin) && { missedRaces: "unreported" })
   }
   return watched

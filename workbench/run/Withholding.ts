@@ -1,6 +1,6 @@
 /**
- * A run that is not valid has no verdict if its failure may have a cause that is not the node's: a call that the simulator
- * has refused, or the files of an earlier test. Such a run ends like one whose node has failed.
+ * A run that is not valid has no verdict if its failure may have a cause that is not the node's: a call that the
+ * simulator has refused, or the files of an earlier test. Such a run ends like one whose node has failed.
  */
 import { Effect } from "effect"
 import { NodeId } from "../../src/protocol/NodeId.ts"

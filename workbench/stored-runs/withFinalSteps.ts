@@ -1,13 +1,13 @@
 import { type History, type Operation, pairs } from "../record/History.ts"
 
 /**
- * Gives each invocation of a transaction the steps of its completion. Another tool may run interactive transactions,
- * whose invocations have only the steps and values that were known at their beginning.
+ * In a history of transactions, gives each invocation the steps of its completion. Another tool may run interactive
+ * transactions, whose invocations have only the steps and values that were known at their beginning.
  */
 export const withFinalSteps = (history: History): History => {
   const counterparts = pairs(history)
   return history.map((entry) => {
-    const steps = entry.type === "invoke" && entry.f === "txn" ? stepsOf(counterparts.get(entry)) : []
+    const steps = entry.type === "invoke" ? stepsOf(counterparts.get(entry)) : []
     return steps.length === 0 ? entry : { ...entry, value: steps.map(asRequested) }
   })
 }

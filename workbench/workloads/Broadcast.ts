@@ -9,6 +9,7 @@ import { Broadcast, GrowOnlySet } from "../../src/protocol/WorkloadCalls.ts"
 import { accepting, list } from "../world/clients/Replies.ts"
 import type { Operation } from "../record/History.ts"
 import * as Draw from "../world/time/Draw.ts"
+import * as EarlierData from "./EarlierData.ts"
 import { exceptions, withErrors } from "./Completions.ts"
 import { finalRead, type Read } from "./Generators.ts"
 import { checker, Results } from "../checkers/SetChecker.ts"
@@ -38,6 +39,7 @@ const growingSet = <const F extends string>(add: F) => ({
   results: Results,
   check: checker(add),
   stableLatency: ({ stableLatencies }: Partial<Results>) => stableLatencies,
+  earlierData: EarlierData.ofSets,
   written: ({ f, value }: Invocation) => (f === add ? [{ value }] : []),
 
   generator: (_options: unknown, random: Random.Random): Generator<Add<F> | Read> => {

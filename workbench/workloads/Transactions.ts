@@ -1,6 +1,7 @@
 /** The parts that both transactional workloads share: the requests of clients, and the final reads of all keys. */
 import { Array as Arrays } from "effect"
 import * as Draw from "../world/time/Draw.ts"
+import * as EarlierData from "./EarlierData.ts"
 import { withErrors } from "./Completions.ts"
 import { repeating, uniqueWrites } from "./Generators.ts"
 import type { Completion, Generator, Invocation, Workload, WorkloadOptions } from "./Workload.ts"
@@ -17,6 +18,7 @@ export interface TransactionGenerator<Write extends string> extends Generator<Tr
 }
 
 type Shared =
+  | "earlierData"
   | "functions"
   | "specialOptions"
   | "isConditional"
@@ -44,6 +46,7 @@ export const transactions = <const Write extends string>(
       ? undefined
       : `a list of micro-operations such as ["${write}", 1, 2]`,
 
+  earlierData: EarlierData.ofKeys,
   written: ({ value }) =>
     (value as Transaction<Write>["value"]).flatMap(([f, key, value], at, steps) => {
       const isBlind = f === "w" && !steps.some((step, before) => before < at && step[0] === "r" && step[1] === key)

@@ -4,6 +4,7 @@
  * After Maelstrom's workload maps (`maelstrom.workload.*`), which have Jepsen's generators, clients and checkers. Each
  * workload is a file or folder beside this one, and `Workloads.ts` is the only list of them.
  */
+import type { Finding } from "../checkers/findings/Finding.ts"
 import type { Duration, Effect, Random } from "effect"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import type { AnyRpc, Request } from "../../src/protocol/Rpc.ts"
@@ -11,6 +12,7 @@ import type { AnyRpcs } from "../../src/protocol/Rpcs.ts"
 import type { Checker, CheckerResults } from "../checkers/Verdict.ts"
 import type { CallError, Connection } from "../world/clients/Client.ts"
 import type { Quantiles } from "../checkers/Latency.ts"
+import type { CheckOptions } from "../checkers/Verdict.ts"
 import type { History, Operation } from "../record/History.ts"
 import type * as JepsenKeys from "../record/JepsenKeys.ts"
 import type { Target } from "../world/faults/Targets.ts"
@@ -178,6 +180,9 @@ export interface Workload<
   /** The values that an invocation sends to the cluster. Absent if values cannot be told apart. */
   readonly written?: (invocation: Invocation) => ReadonlyArray<Written>
 
+  /** Finds a node whose first reads show the data of an earlier test. Absent if nodes keep no data. */
+  readonly earlierData?: (workload: AnyWorkload, history: History, options: CheckOptions) => Suspicion | undefined
+
   /** Like {@link written}, if clients write the same values to a key again and again. */
   readonly rewritten?: (invocation: Invocation) => ReadonlyArray<Written>
 
@@ -221,3 +226,11 @@ export interface Workload<
  * generator. The compiler checks that where the workload is defined.
  */
 export interface AnyWorkload extends Workload<any, any, any> {}
+
+/** A node whose first reads have shown values that no client had written yet. */
+interface Suspicion {
+  readonly node: string
+  readonly values: ReadonlyArray<number>
+  /** Whether the data of an earlier test can cause all anomalies of the run. */
+  readonly explains: (findings: ReadonlyArray<Finding>) => boolean
+}

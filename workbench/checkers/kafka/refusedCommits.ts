@@ -11,7 +11,8 @@ import type { Anomaly } from "../Verdict.ts"
  *
  * The protocol allows the refusal. So any fault excuses it, and more load than that of the official tests excuses a
  * temporary refusal. Maelstrom compares a poll only with an earlier one that succeeded, so a node may also refuse while
- * it starts. If messages may be late (`isPunctual` is false), only prompt refusals count, except for the `delayed` ones.
+ * it starts. If messages may be late (`isPunctual` is false), only prompt refusals count, except for the `delayed`
+ * ones.
  */
 export const refusedCommits = (
   history: History,

@@ -90,6 +90,15 @@ describe("a wrong node on real files", () => {
       "const logs = {}",
       "const all = [], logs = new Proxy({}, { get: () => all })"
     ],
+    [
+      "has one log and one commit for all keys",
+      "kafka",
+      "const logs = {}",
+      `const all = [], logs = new Proxy({}, { get: () => all })
+      Object.fromEntries = ((plain) => (entries) => plain([...entries].map(([key, value]) =>
+        [key, typeof value === "number" ? Math.max(...Object.values(committed)) : value])))(Object.fromEntries)`
+    ],
+    ["creates a missing key in a cas", "lin-kv", "valueOf(key) !== from", "values.has(key) && valueOf(key) !== from"],
     ["reads zero from a missing key", "lin-kv", 'throw new MaelstromError(20, "no such key")', "return 0"],
     ["returns a constant value", "lin-kv", "{ value: valueOf(key) }", "{ value: 7 }"]
   ])("stays invalid if it %s in %s", ([, workload, ...edit]) =>

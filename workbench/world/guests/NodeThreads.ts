@@ -67,8 +67,8 @@ export const make = (loop: EventLoop) => {
 }
 
 /**
- * Node's own stream of a blob waits for a real `setImmediate` after each chunk. Many of Node's functions return blobs, so
- * this changes their class: while a guest is running, a blob's stream has one chunk, and needs only promises.
+ * Node's own stream of a blob waits for a real `setImmediate` after each chunk. Many of Node's functions return blobs,
+ * so this changes their class: while a guest is running, a blob's stream has one chunk, and needs only promises.
  */
 export const hurryBlobs = (isGuest: () => boolean): void => {
   const { bytes, stream } = Blob.prototype

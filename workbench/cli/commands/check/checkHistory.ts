@@ -18,7 +18,10 @@ import { openRun } from "../../inspecting/openRun.ts"
 import { remark } from "../../output/Output.ts"
 import type { parameters } from "./command.ts"
 
-/** Judges a history and prints the verdict. Fails with `Invalid` if it is not valid, and with `CannotRun` without a verdict. */
+/**
+ * Judges a history and prints the verdict. Fails with `Invalid` if it is not valid, and with `CannotRun` without a
+ * verdict.
+ */
 export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<typeof parameters>) {
   const run = yield* openRun(input.run)
   const { hasLimits, isText, options, report, settings, uncheckedLimits } = yield* judgeStored(run, {
