@@ -50,7 +50,10 @@ const misreadingIn = (union: SchemaAST.Union, check: (ast: AST) => AST, { mayRea
       return inner.failure.issue
     }
     const hasRival = types.some((other) => other !== own.member && Option.isSome(decoderOf(other)(own.json)))
-    const isReadByOther = hasRival && !Option.exists(decoderOf(union)(own.json), (read) => isSame(read, own.value))
+    // Even the member's own second reading differs if it has instances that cannot be compared, such as `FormData`.
+    const distanceOf = (reader: AST) =>
+      Option.match(decoderOf(reader)(own.json), { onNone: () => Infinity, onSome: (read) => distance(read, own.value) })
+    const isReadByOther = hasRival && distanceOf(union) > distanceOf(own.member)
     const isNarrowed = later.some((other) => keepsMore(value, other.value, own.value))
     return isReadByOther || isNarrowed ? misread : undefined
   }
@@ -64,8 +67,9 @@ const throughMember = (member: AST, original: unknown) =>
     Option.map(decoderOf(member)(json), (value) => ({ json, member, value }))
   )
 
-const isSame = (one: unknown, other: unknown): boolean =>
-  Changes.between(one, other).length + Changes.between(other, one).length === 0
+/** The number of parts in which two values differ. */
+const distance = (one: unknown, other: unknown): number =>
+  Changes.between(one, other).length + Changes.between(other, one).length
 
 /** Whether `wider` has all the fields and classes of the original that `narrower` has, and further ones. */
 const keepsMore = (original: unknown, wider: unknown, narrower: unknown): boolean => {

@@ -60,6 +60,10 @@ const exceptions: Record<string, { readonly fault: RegExp; applies(sample: Case)
     fault: /^changed to \{'field': null\}$/,
     applies: ({ name, value }) => /^Null(ish)?Or\(/.test(name) && value.field === undefined
   },
+  "`ArrayEnsure` is a union without tags, so an item that takes any value also takes the whole list": {
+    fault: /^changed to/,
+    applies: ({ name }) => name === "ArrayEnsure(Void)"
+  },
   "`ArrayEnsure` is a union without tags, so a list that would be read as one item is refused": {
     fault: /^refused: field: Its JSON would be read back as another type of its union/,
     applies: ({ isChangedByEffect, name }) => name.startsWith("ArrayEnsure(") && isChangedByEffect

@@ -8,7 +8,7 @@ import * as Packed from "../support/exports/Packed.ts"
 import { install, newProject } from "../support/exports/Projects.ts"
 import { run } from "../support/Sources.ts"
 
-const lastRelease = "b8bdb9cc"
+const lastRelease = "5d5fb56c"
 
 /** Packs the sources of a commit, and returns the path of the tarball. */
 const packCommit = Effect.fnUntraced(function* (commit: string) {

@@ -33,6 +33,8 @@ export const make = (machine: Machine, loop: EventLoop, lacks: Lacks, file: stri
       argv: ["node", file],
       env: {},
       pid: machine.pid,
+      platform: "linux",
+      version: "v26.0.0",
       hrtime: hrtimeOf(loop.clocks),
       uptime: () => loop.performance.now() / 1000,
       exit,
@@ -95,7 +97,7 @@ const restOfProcess: ReadonlySet<string> = new Set(
     "abort addListener allowedNodeEnvironmentFlags arch argv0 availableMemory chdir config constrainedMemory cpuUsage " +
     "cwd emit emitWarning eventNames execArgv execPath features getMaxListeners getegid geteuid getgid getgroups getuid " +
     "hasUncaughtExceptionCaptureCallback kill listenerCount listeners loadEnvFile memoryUsage off once openStdin " +
-    "platform ppid prependListener prependOnceListener rawListeners reallyExit release removeAllListeners " +
-    "removeListener resourceUsage setMaxListeners setSourceMapsEnabled title umask version versions"
+    "ppid prependListener prependOnceListener rawListeners reallyExit release removeAllListeners " +
+    "removeListener resourceUsage setMaxListeners setSourceMapsEnabled title umask versions"
   ).split(" ")
 )
