@@ -49,7 +49,7 @@ const otherValue: ReadonlyArray<Change> = [{ path: [], kind: "value" }]
 
 const otherClass: ReadonlyArray<Change> = [{ path: [], kind: "class" }]
 
-const classOf = (value: object): unknown => (isPlain(value) ? undefined : Object.getPrototypeOf(value))
+const classOf = (value: object): unknown => Object.getPrototypeOf(value) ?? Object.prototype
 
 const partsOf = (value: Container): Container =>
   value instanceof Map || value instanceof Set ? ([...value] as {}) : value
