@@ -4,7 +4,7 @@
  * A call is sent once. Its error is `definite` if the request has had no effect, and only then is it safe to repeat.
  */
 import { Duration, Effect, Function, Predicate, Result, Schema } from "effect"
-import { HttpBody, HttpClient, type HttpClientError } from "effect/http"
+import { HttpBody, HttpClient, type HttpClientError, HttpClientRequest } from "effect/http"
 import { parseJson } from "../protocol/Json.ts"
 import { encoder, toJson } from "../protocol/Payload.ts"
 import type { AnyRpc, Reply, Request } from "../protocol/Rpc.ts"
@@ -59,13 +59,14 @@ export const make = Effect.fnUntraced(function* <R extends AnyRpc>(
   const duration = Duration.fromInputUnsafe(timeout)
 
   const callOf = (rpc: AnyRpc): ((request: unknown) => Effect.Effect<unknown, RpcError>) => {
-    const path = `${href.replace(/\/$/, "")}/${encodeURIComponent(rpc.type)}`
+    const post = HttpClientRequest.post(`${href.replace(/\/$/, "")}/${encodeURIComponent(rpc.type)}`)
     const [encode, decode] = [encoderOf(rpc), decoderOf(rpc, host)]
     const orElse = () =>
       new Timeout({ text: `no reply to ${rpc.type} from ${host} within ${Duration.format(duration)}` })
     return Effect.fnUntraced(
       function* (request: unknown) {
-        const response = yield* http.post(path, { body: yield* Effect.fromResult(encode(request)) })
+        const body = yield* Effect.fromResult(encode(request))
+        const response = yield* http.execute(HttpClientRequest.setBody(post, body))
         return yield* Effect.fromResult(decode(response.status, yield* response.text))
       },
       Effect.catchTag("HttpClientError", (error) => Effect.fail(ofTransport(host, error))),

@@ -1,5 +1,6 @@
 /** `npm run bench -- client`: the calls of `RpcClient` beside those of `fetch`, against one node of echo. */
-import { Array, Clock, Console, Effect } from "effect"
+import * as NodeHttpClient from "@effect/platform-node/NodeHttpClient"
+import { Array, Clock, Console, Effect, Layer } from "effect"
 import { Command } from "effect/cli"
 import { FetchHttpClient } from "effect/http"
 import { ChildProcess } from "effect/process"
@@ -17,21 +18,28 @@ export const client = Command.make("client", {}, () =>
     const address = `http://127.0.0.1:${port}`
     const request = { echo: "hello" }
     const post = () => fetch(`${address}/echo`, { method: "POST", body: JSON.stringify(request) })
-    const calls: ReadonlyArray<Effect.Effect<unknown, unknown>> = [
-      (yield* RpcClient.make(Echo, address)).echo(request),
-      Effect.promise(() => post().then((response) => response.json()))
+    const typed = RpcClient.make(Echo, address)
+    const [overFetch, overUndici] = [
+      yield* typed,
+      yield* Effect.provide(typed, yield* Layer.build(NodeHttpClient.layerUndici))
     ]
-    yield* Console.log("At a time | RpcClient: calls a second, median ms | fetch | Ratio\n--- | --- | --- | ---")
+    const calls: ReadonlyArray<readonly [name: string, call: Effect.Effect<unknown, unknown>]> = [
+      ["fetch", Effect.promise(() => post().then((response) => response.json()))],
+      ["RpcClient on FetchHttpClient", overFetch.echo(request)],
+      ["RpcClient on layerUndici", overUndici.echo(request)]
+    ]
+    yield* Console.log("Client | At a time | Calls a second | Median ms | Ratio to fetch\n--- | --- | --- | --- | ---")
     for (const concurrency of [1, 64]) {
-      // The two take turns, and the first round only warms up.
-      const round = Effect.forEach(calls, (call) => measure(call, concurrency))
+      // The clients take turns, and the first round only warms up.
+      const round = Effect.forEach(calls, ([, call]) => measure(call, concurrency))
       const rounds = (yield* Effect.replicateEffect(round, 8)).slice(1)
-      const median = (of: (pair: ReadonlyArray<Speed>) => number) => summary(rounds.map(of)).median
-      const cells = [0, 1].map(
-        (at) => `${median((pair) => pair[at]!.rate).toFixed(0)}, ${median((pair) => pair[at]!.millis).toFixed(2)}`
-      )
-      const ratio = median(([own, plain]) => own!.rate / plain!.rate)
-      yield* Console.log([concurrency, ...cells, ratio.toFixed(2)].join(" | "))
+      const median = (of: (speeds: ReadonlyArray<Speed>) => number) => summary(rounds.map(of)).median
+      for (const [at, [name]] of calls.entries()) {
+        const rate = median((speeds) => speeds[at]!.rate).toFixed(0)
+        const millis = median((speeds) => speeds[at]!.millis).toFixed(2)
+        const ratio = median((speeds) => speeds[at]!.rate / speeds[0]!.rate).toFixed(2)
+        yield* Console.log([name, concurrency, rate, millis, ratio].join(" | "))
+      }
     }
   }).pipe(Effect.scoped, Effect.provide([NatsServer.layer(), FetchHttpClient.layer]))
 ).pipe(Command.withDescription("Compare the typed client with fetch"))

@@ -29,7 +29,11 @@ const faults: ReadonlyArray<readonly [string, string, (response: ServerResponse)
 
 const clientOf = (url: string, timeout?: number) => RpcClient.make(Counter, url, { timeout })
 
-const layers = { fetch: FetchHttpClient.layer, "node:http": NodeHttpClient.layerNodeHttp }
+const layers = {
+  fetch: FetchHttpClient.layer,
+  "node:http": NodeHttpClient.layerNodeHttp,
+  undici: NodeHttpClient.layerUndici
+}
 
 describe.each(Object.entries(layers))("RpcClient on %s", (_, layer) => {
   it.live.each(faults)("takes %s for an unknown outcome, and does not call again", ([, tag, answer]) =>
