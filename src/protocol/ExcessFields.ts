@@ -1,5 +1,5 @@
 /** Finds the fields of a value that its schema does not declare, and therefore does not write. */
-import { Array, Effect, Iterable, Option, Predicate, Result, Schema, type SchemaIssue } from "effect"
+import { Array, Effect, Hash, Iterable, Option, Predicate, Result, Schema, type SchemaIssue } from "effect"
 import { isContainer } from "./Changes.ts"
 import * as StoredSchema from "./StoredSchema.ts"
 
@@ -34,34 +34,60 @@ const fieldsIn = (issue: SchemaIssue.Issue, path: ExcessField["path"]): Readonly
   }
 }
 
-/**
- * A text by which a field is recognised in a rebuilt state: its name, and the first levels of its value. The order of
- * elements may differ there, and a value may link to the whole state, so neither counts.
- */
-export const summaryOf = ({ path, value }: ExcessField): string => `${String(path.at(-1))} ${outlineOf(value, 2)}`
+/** The first of these fields that a rebuilt state does not have with the same name and value, at any place. */
+export const firstMissing = (
+  fields: ReadonlyArray<ExcessField>,
+  rebuilt: ReadonlyArray<ExcessField>
+): ExcessField | undefined => {
+  const hashOf = makeHasher()
+  const summaryOf = ({ path, value }: ExcessField): string => `${String(path.at(-1))} ${hashOf(value)}`
+  const computed = new Set(rebuilt.map(summaryOf))
+  return fields.find((field) => !computed.has(summaryOf(field)))
+}
 
-const outlineOf = (value: unknown, levels: number): string => {
-  if (!isContainer(value)) {
-    return Predicate.isFunction(value) || Predicate.isSymbol(value) ? typeof value : `${typeof value} ${String(value)}`
+/** A value may be a long chain, or link to the whole state. So only this many of its levels count. */
+const maxLevels = 32
+
+/** Hashes the first levels of values, whatever the order of their parts, which may differ in a rebuilt state. */
+const makeHasher = (): ((value: unknown) => number) => {
+  // A large part may be shared, so its hash is kept for each level. Small parts are too many for that.
+  const known = Array.makeBy(maxLevels, () => new Map<object, number>())
+  let steps = 0
+  const hashOf = (value: unknown, level: number): number => {
+    const first = steps++
+    if (!isContainer(value)) {
+      const isData = !Predicate.isFunction(value) && !Predicate.isSymbol(value)
+      return Hash.string(isData ? `${typeof value} ${String(value)}` : typeof value)
+    }
+    const hash =
+      level === maxLevels
+        ? 0
+        : (known[level]!.get(value) ??
+          Iterable.reduce(partsOf(value), 1, (sum, part) => (sum + Hash.combine(hashOf(part, level + 1), level)) | 0))
+    if (steps - first > smallParts) {
+      known[level]!.set(value, hash)
+    }
+    return hash
   }
-  if (levels === 0 || value instanceof Date) {
-    return value instanceof Date ? `date ${value.getTime()}` : "object"
+  return (value) => hashOf(value, 0)
+}
+
+const smallParts = 100
+
+/** The private fields of a collection or of a date depend on how it was built, so only its items or its JSON count. */
+const partsOf = (value: object): Iterable<unknown> => {
+  if (isCollection(value)) {
+    return Array.isArray(value) ? value : Iterable.take(value, maxItems)
   }
-  // The private fields of a collection depend on how it was built, so only its items count.
-  const parts: ReadonlyArray<unknown> = Array.fromIterable(
-    Iterable.take(isCollection(value) ? value : Object.entries(value), maxParts + 1)
-  )
-  const inner = (part: unknown): string =>
-    Array.isArray(part) && part.length === 2
-      ? part.map((each) => outlineOf(each, levels - 1)).join(":")
-      : outlineOf(part, levels - 1)
-  return parts.length > maxParts ? "large" : `{${parts.map(inner).toSorted().join()}}`
+  const toJson = (): unknown => ("toJSON" in value && Predicate.isFunction(value.toJSON) ? value.toJSON() : value)
+  const json = Result.getOrElse(Result.try(toJson), () => value)
+  return isContainer(json) ? Object.entries(json) : [json]
 }
 
 /** Options, results and effects are iterable only for `yield*`, and reading an iterator would use it up. */
 const isCollection = (value: object): value is Iterable<unknown> =>
   Predicate.isIterable(value) &&
-  ![Effect.isEffect, Option.isOption, Result.isResult, Predicate.hasProperty("next")].some((is) => is(value))
+  !(Effect.isEffect(value) || Option.isOption(value) || Result.isResult(value) || "next" in value)
 
-/** All larger values count as alike. */
-const maxParts = 32
+/** A collection may have no end. No `Map` has more items than this. */
+const maxItems = 2 ** 24

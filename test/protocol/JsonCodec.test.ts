@@ -269,6 +269,13 @@ describe("JsonCodec", () => {
     )
   })
 
+  it("gives a writer its own copy of a value, which it may change while the JSON waits in a log", () => {
+    const codec = JsonCodec.of(Schema.Struct({ values: Schema.mutable(Schema.Array(Schema.Int)) }))
+    const { json, value } = Result.getOrThrow(codec.write({ values: [1] }))
+    value.values.push(2)
+    assert.deepStrictEqual(json, { values: [1] })
+  })
+
   it("finds the unknown fields of a value, and not those of other members of its union", () => {
     const codec = JsonCodec.of(
       Schema.Union([Schema.Struct({ a: Schema.Int }), Schema.Struct({ b: Schema.Option(Job) })])

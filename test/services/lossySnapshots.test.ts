@@ -1,6 +1,6 @@
 /** A fold keeps its log instead of a snapshot or a checkpoint from which its state would not be rebuilt. */
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Cause, Chunk, Effect, Exit, Fiber, HashMap, Layer, Option, Schema } from "effect"
+import { Array, Cause, Chunk, DateTime, Effect, Exit, Fiber, HashMap, Layer, Option, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { Folded, Rpc, Rpcs, TestNode } from "../../src/index.ts"
 import { Raft } from "../../src/raft.ts"
@@ -83,6 +83,20 @@ const lossy: ReadonlyArray<Design & { name: string; warning: RegExp }> = [
     toCount: ({ rest, tens }) => join({ ...rest, tens })
   },
   {
+    name: "a long list that comes back with other items",
+    warning: /would lose the field \[0\]\.marks\./,
+    element: Tens,
+    toElement: (count) => ({ tens: Math.floor(count / 10), marks: Array.makeBy(1_000, (at) => at < count % 10) }),
+    toCount: ({ tens }) => 10 * tens
+  },
+  {
+    name: "a field that comes back with another value far inside",
+    warning: /would lose the field \[0\]\.rest\./,
+    element: Tens,
+    toElement: (count) => ({ tens: Math.floor(count / 10), rest: { a: [{ b: new Set([{ ones: count % 10 }]) }] } }),
+    toCount: ({ tens }) => 10 * tens
+  },
+  {
     name: "a field inside a map",
     warning: /would lose the field .*\.ones\./,
     element: Schema.HashMap(Schema.String, Tens),
@@ -116,6 +130,21 @@ const harmless: ReadonlyArray<Design & { name: string }> = [
   {
     name: "a chunk that is built in another way",
     toElement: (count: number) => ({ count, all: turn++ % 2 ? Chunk.make(count, 1) : Chunk.append(Chunk.of(count), 1) })
+  },
+  {
+    name: "a time that has cached its parts",
+    toElement: (count: number) => {
+      const at = DateTime.makeUnsafe(count)
+      return { count, times: [{ at, year: turn++ % 2 ? DateTime.toPartsUtc(at).year : 1970 }] }
+    }
+  },
+  {
+    name: "rows that link to each other",
+    toElement: (count: number) => {
+      const rows: Array<unknown> = []
+      rows.push(...Array.makeBy(100, (at) => ({ at, count, rows })))
+      return { count, rows }
+    }
   },
   { name: "a function", toElement: (count: number) => ({ count, get: () => count }) },
   { name: "a field that is undefined", toElement: (count: number) => ({ count, note: undefined }) }
