@@ -63,6 +63,19 @@ describeProgram("a right node with real files", (it) => {
     })
   )
 
+  it.effect.skipIf(!hasLockStep)("has a verdict only in the first of several seeds in lock step", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      const program = yield* inPython(`${out}/node.py`, `"${out}/values"`)
+      const flags = ["--simulated", "--seeds", "1..2", "--time-limit", "2", "--json", "--out", out]
+      const { stdout } = yield* run(["test", "3a", "--bin", program, ...flags])
+      assert.deepStrictEqual(
+        parsed(stdout).map(({ seed, valid }) => `${seed} ${valid}`),
+        ["1 true", "2 null"]
+      )
+    })
+  )
+
   it.effect.each(["--no-simulated", ...(hasLockStep ? ["--simulated"] : [])])(
     "has its own directory and TMPDIR in grade %s",
     (host) =>
