@@ -5,3 +5,5 @@
  * @module glomers/client
  */
 export * as RpcClient from "./services/RpcClient.ts"
+// The declaration of a client has to name this type.
+export type { Rpc } from "./protocol/Rpc.ts"

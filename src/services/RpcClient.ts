@@ -32,6 +32,7 @@ export type RpcClient<R extends AnyRpc> = {
   readonly [Rpc in R as Rpc["type"]]: (request: Request<Rpc>) => Effect.Effect<Reply<Rpc>, RpcError>
 }
 
+/** The settings of a client. */
 export interface Options {
   /** How long a call waits for its whole reply. Default: 10 seconds, so that a node can report its own timeout. */
   readonly timeout?: Duration.Input | undefined

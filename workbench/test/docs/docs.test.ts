@@ -33,10 +33,11 @@ const documents = new Map([
  * Commands that are not run here: npm's scripts and Vitest, which run this test; Nix, which `workbench/test/nix/run.sh`
  * runs with stand-ins for its downloads; the histories of all anomalies, which
  * `workbench/test/cli/commands/check/anomalies.test.ts` checks; and clusters on NATS, which run until they are stopped, and
- * which `workbench/test/cli/commands/cluster` and `workbench/test/cli/commands/sweep` test.
+ * their clients, which `workbench/test/cli/commands/cluster`, `workbench/test/cli/commands/sweep` and
+ * `workbench/test/exports/service.slow.test.ts` test.
  */
 const isLeftOut = (line: string) =>
-  /^(npm|nix|nats-server|openssl|curl|npx vitest) |--cluster |--transport |glomers cluster |course\/anomalies\//.test(
+  /^(npm|nix|nats-server|openssl|curl|npx vitest|node raftLockClient\.ts) |--cluster |--transport |glomers cluster |course\/anomalies\//.test(
     line
   )
 
