@@ -2,7 +2,11 @@
 import { Function } from "effect"
 import type { Timers } from "./EventLoop.ts"
 
-export const promisedTimersOf = ({ clearTimeout, setImmediate, setInterval, setTimeout }: Timers) => {
+/** `rejectDelay` gets a delay that is not a number. On Node, its own function words that error. */
+export const promisedTimersOf = (
+  { clearTimeout, setImmediate, setInterval, setTimeout }: Timers,
+  rejectDelay: (millis: never) => Promise<unknown> = rejectAsInvalid
+) => {
   type Options = { readonly signal?: AbortSignal }
   const wait = <A>(begin: (done: () => void) => unknown, value: A, { signal }: Options = {}): Promise<A> =>
     new Promise((resolve, reject) => {
@@ -17,14 +21,7 @@ export const promisedTimersOf = ({ clearTimeout, setImmediate, setInterval, setT
   const promised = {
     // Unlike the global function, this one rejects a delay such as "5".
     setTimeout: <A>(millis: number = 1, value?: A, options?: Options) =>
-      typeof millis === "number"
-        ? wait((done) => setTimeout(done, millis), value, options)
-        : Promise.reject(
-            Object.assign(
-              new TypeError(`The "delay" argument must be of type number. Received type ${typeof millis}`),
-              { code: "ERR_INVALID_ARG_TYPE" }
-            )
-          ),
+      typeof millis === "number" ? wait((done) => setTimeout(done, millis), value, options) : rejectDelay(millis),
     setImmediate: <A>(value?: A, options?: Options) => wait(setImmediate, value, options),
     /** The interval keeps running while the loop's body does, and the loop then catches up. */
     async *setInterval<A>(millis?: number, value?: A, options?: Options) {
@@ -45,4 +42,9 @@ export const promisedTimersOf = ({ clearTimeout, setImmediate, setInterval, setT
     }
   }
   return promised
+}
+
+const rejectAsInvalid = (millis: unknown): Promise<never> => {
+  const error = new TypeError(`The "delay" argument must be of type number. Received type ${typeof millis}`)
+  return Promise.reject(Object.assign(error, { code: "ERR_INVALID_ARG_TYPE" }))
 }
