@@ -89,7 +89,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the workshop and the c
           onSuccess: ({ echo }) => echo,
           onFailure: ({ message }) => lackIn(message)
         })
-        assert.oneOf(found, ["function", "object", "number", `${owner}.${name}`], name)
+        assert.oneOf(found, ["function", "object", "number", "string", `${owner}.${name}`], name)
       }
     })
   )
@@ -111,6 +111,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the workshop and the c
         "node.mjs": main,
         "design.mjs": textOf(file),
         "tools.mjs": textOf("tools.mjs"),
+        "single-node.mjs": textOf("../programs/single-node.mjs"),
         "maelstrom.mjs": library
       }
       const test = (nodes) =>
@@ -128,6 +129,6 @@ layer(NodeServices.layer, { excludeTestServices: true })("the workshop and the c
 describe("the programs that both routes are tried with", (it) => {
   it("are all right programs of the catalogue that stand alone", () => {
     const names = programs.filter((path) => path.includes("/right/")).map((path) => basename(path, ".mjs"))
-    assert.sameMembers([...Object.keys(catalogue), "polls-without-pause", "single-node"], names)
+    assert.sameMembers([...Object.keys(catalogue), "keeps-files", "polls-without-pause", "single-node"], names)
   })
 })
