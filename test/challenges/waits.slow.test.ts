@@ -4,6 +4,7 @@ import { Array, Effect } from "effect"
 import { TestClock } from "effect/testing"
 import type { WorkloadName } from "../../src/challenges/Official.ts"
 import { challenges } from "../../src/challenges/registry.ts"
+import * as DiskChoice from "../../src/services/storage/DiskChoice.ts"
 import type { TestBody } from "../../src/services/transport/TestTransport.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 
@@ -39,7 +40,7 @@ const requestsOf: Record<WorkloadName, (n: number) => ReadonlyArray<TestBody>> =
 
 const strategies = Array.dedupeWith(
   challenges.flatMap(({ id, strategies, workload }) =>
-    Object.entries(strategies).map(([name, { layer }]) => ({ id, name, layer, workload }))
+    Object.entries(strategies).map(([name, { layer, levels }]) => ({ id, name, layer, levels, workload }))
   ),
   (one, other) => one.layer === other.layer
 )
@@ -50,23 +51,27 @@ describe.each([
   { fault: "peers and stores are silent", durability: "replicated", isLost: () => true },
   { fault: "stores are silent and disks hang", durability: "synced", isLost: isStore }
 ] as const)("while $fault", ({ durability, isLost }) => {
-  it.effect.each(strategies)("$name of $id answers every request within five seconds", ({ layer, workload }) =>
-    Effect.gen(function* () {
-      const cluster = yield* TestCluster.start(layer, { durability })
-      // Raft elects its leader meanwhile.
-      yield* TestClock.adjust("500 millis")
-      yield* cluster.lose(({ dest }) => isLost(dest))
-      cluster.nodeIds.forEach((id) => cluster.disk(id).letSyncs("hang"))
+  it.effect.each(strategies)(
+    "$name of $id answers every request within five seconds",
+    ({ layer, levels, name, workload }) =>
+      Effect.gen(function* () {
+        // As on the command line, a level that a strategy does not implement has no effect.
+        const { level } = DiskChoice.make({ levels, name }, { durability })
+        const cluster = yield* TestCluster.start(layer, { durability: level })
+        // Raft elects its leader meanwhile.
+        yield* TestClock.adjust("500 millis")
+        yield* cluster.lose(({ dest }) => isLost(dest))
+        cluster.nodeIds.forEach((id) => cluster.disk(id).letSyncs("hang"))
 
-      const waiting = new Set<readonly [string, TestBody]>(
-        Array.cartesian(cluster.nodeIds, [1, 2].flatMap(requestsOf[workload]))
-      )
-      for (const request of waiting) {
-        const ask = cluster.node(request[0]).ask(request[1])
-        yield* Effect.forkChild(Effect.map(ask, () => waiting.delete(request)))
-      }
-      yield* Effect.replicateEffect(TestClock.adjust("1 second"), 5)
-      assert.deepStrictEqual([...waiting], [])
-    })
+        const waiting = new Set<readonly [string, TestBody]>(
+          Array.cartesian(cluster.nodeIds, [1, 2].flatMap(requestsOf[workload]))
+        )
+        for (const request of waiting) {
+          const ask = cluster.node(request[0]).ask(request[1])
+          yield* Effect.forkChild(Effect.map(ask, () => waiting.delete(request)))
+        }
+        yield* Effect.replicateEffect(TestClock.adjust("1 second"), 5)
+        assert.deepStrictEqual([...waiting], [])
+      })
   )
 })

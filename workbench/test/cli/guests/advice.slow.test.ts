@@ -47,11 +47,12 @@ describeProgram("glomers test", (it) => {
     })
   )
 
-  it.effect("runs a node in TypeScript that has an enum", () =>
+  it.effect("refuses a node in TypeScript that has an enum, as Node does", () =>
     Effect.gen(function* () {
       const source = yield* (yield* FileSystem.FileSystem).readFileString("workbench/test/fixtures/guests/enum.ts")
       const { code, output } = yield* test("node.ts", source, "1", "--simulated")
-      assert.strictEqual(code, 0, output)
+      assert.strictEqual(code, 2, output)
+      assert.match(output, /cannot load node\.ts:3: TypeScript enum .*; bundle the file first/)
     })
   )
 

@@ -28,7 +28,12 @@ describeProgram("a node that loops only in a smaller test", (it) => {
       yield* runWith({ GOOS: "wasip1", GOARCH: "wasm" }, folder, go, "build", "-o", "node.wasm", "main.go")
       const { printed } = yield* assertAsUnshrunk([`${folder}/node.wasm`], remarkOn("looped"))
       assert.strictEqual(printed.missedRaces, "goroutines")
-      yield* assertAsUnshrunk([`${folder}/node.wasm`, "--", "keep"], remarkOn("ran out of memory"))
+      // V8 does not report the memory of WebAssembly. So the node fails at its next call, and the thread goes on.
+      const flags = ["--time-limit", "5", "--seed", "1", "--simulated", "--json", "--out", folder]
+      const test = (flag: string) => run(["test", "3b", ...flags, flag, "--bin", `${folder}/node.wasm`, "--", "keep"])
+      const [plain, shrunk] = [yield* test("--no-shrink"), yield* test("--shrink")]
+      assert.deepStrictEqual([plain.code, shrunk.code], [1, 1], shrunk.stderr)
+      assert.deepStrictEqual(parsed(shrunk.stdout)[0].anomalies, parsed(plain.stdout)[0].anomalies)
     })
   )
 })
