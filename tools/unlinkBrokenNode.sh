@@ -6,5 +6,5 @@ link=node_modules/.bin/node
 if [ -L $link ] && ! $link --version >/dev/null; then
   echo "The Node 26 in node_modules cannot start on this system, so the Node on the PATH is used instead." >&2
   # The workbench would otherwise continue on that binary.
-  rm $link node_modules/node/bin/node
+  rm -f $link node_modules/node/bin/node
 fi
