@@ -358,15 +358,10 @@ const isOutOfMemory = (error: NodeJS.ErrnoException): boolean => error.code === 
 /** The memory and the CPU time of a thread. A thread reports them even while it computes, once it has started. */
 const usageOf = (workerOf: () => WorkerThreads.Worker) =>
   Effect.tryPromise(async () => {
-    const worker: Partial<WorkerThreads.Worker> = workerOf()
-    const memory = await worker.getHeapStatistics?.()
-    const cpu = await worker.cpuUsage?.()
-    return {
-      heap: memory?.used_heap_size ?? 0,
-      external: memory?.external_memory ?? 0,
-      // Node before 24.6 only reports real time.
-      cpuMillis: cpu === undefined ? performance.now() : (cpu.user + cpu.system) / 1000
-    }
+    const worker = workerOf()
+    const memory = await worker.getHeapStatistics()
+    const cpu = await worker.cpuUsage()
+    return { heap: memory.used_heap_size, external: memory.external_memory, cpuMillis: (cpu.user + cpu.system) / 1000 }
   }).pipe(Effect.retry(Schedule.spaced("200 millis")), Effect.orDie)
 
 /** The CPU time that a node may take without a pause. */
