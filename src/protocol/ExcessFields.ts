@@ -81,7 +81,8 @@ const partsOf = (value: object): Iterable<unknown> => {
   }
   const toJson = (): unknown => ("toJSON" in value && Predicate.isFunction(value.toJSON) ? value.toJSON() : value)
   const json = Result.getOrElse(Result.try(toJson), () => value)
-  return isContainer(json) ? Object.entries(json) : [json]
+  // A field that is `undefined` is not stored, so a rebuilt value lacks it.
+  return isContainer(json) ? Object.entries(json).filter(([, part]) => part !== undefined) : [json]
 }
 
 /** Options, results and effects are iterable only for `yield*`, and reading an iterator would use it up. */

@@ -146,6 +146,13 @@ const harmless: ReadonlyArray<Design & { name: string }> = [
       return { count, rows }
     }
   },
+  {
+    name: "an index whose items lose a field that is undefined",
+    toElement: (count: number) => ({
+      count,
+      byId: new Map([[1, turn++ % 2 ? { count } : { count, owner: undefined }]])
+    })
+  },
   { name: "a function", toElement: (count: number) => ({ count, get: () => count }) },
   { name: "a field that is undefined", toElement: (count: number) => ({ count, note: undefined }) }
 ].map((design) => Object.assign(design, { element: Count, toCount: ({ count }: { count: number }) => count }))
