@@ -1,6 +1,18 @@
 /** Runs a command as the main program of this process: its logs, its errors and its exit code. */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
-import { Cause, Config, Console, Deferred, Effect, Exit, Logger, Predicate, References, Runtime, String } from "effect"
+import {
+  Cause,
+  Console,
+  Deferred,
+  Effect,
+  Exit,
+  Logger,
+  type LogLevel,
+  Predicate,
+  References,
+  Runtime,
+  String
+} from "effect"
 import * as Tracing from "../../../src/services/Tracing.ts"
 import { printable } from "../../data/DisplayText.ts"
 import { isNode } from "../../plan/test-flags/Arguments.ts"
@@ -27,7 +39,7 @@ export const runMain = <E>(command: Effect.Effect<unknown, E>): void => {
   const [program, ending] = isNode(process.argv.slice(2))
     ? [command, Effect.timeoutOption(logged, "1 second")]
     : [written(command), logged]
-  NodeRuntime.runMain(Effect.exit(reported(program)).pipe(Effect.tap(ending), Effect.flatten), {
+  NodeRuntime.runMain(Effect.exit(reported(program, process.env)).pipe(Effect.tap(ending), Effect.flatten), {
     disableErrorReporting: true,
     // Exits even if an orphaned child still holds our pipe.
     teardown: (exit) => teardown(exit, process.exit)
@@ -35,9 +47,9 @@ export const runMain = <E>(command: Effect.Effect<unknown, E>): void => {
 }
 
 /** Writes the logs of a command to stderr, and the reason if it fails. */
-export const reported = <A, E, R>(command: Effect.Effect<A, E, R>) =>
+export const reported = <A, E, R>(command: Effect.Effect<A, E, R>, environment: NodeJS.ProcessEnv) =>
   command.pipe(
-    Effect.provideServiceEffect(References.MinimumLogLevel, level),
+    Effect.provideServiceEffect(References.MinimumLogLevel, levelIn(environment)),
     Effect.tapCause(report),
     Effect.provide(layerStderr),
     // Text from nodes and files must not move the terminal's cursor.
@@ -114,12 +126,16 @@ const levels = ["trace", "debug", "info", "warn", "error", "fatal", "none"] as c
 /** Writes logs to stderr, since the stdout of a node belongs to the protocol. */
 const layerStderr = Logger.layer([Tracing.dropWhenStderrIsFull(Logger.withConsoleError(Logger.formatLogFmt))])
 
-/** The log level from the environment. Fails with `CannotRun` if it is unknown. */
-const level = Config.Literals(levels, "GLOMERS_LOG").pipe(
-  Config.withDefault("info"),
-  Effect.map(String.capitalize),
-  Effect.mapError(() => cannotRun(`GLOMERS_LOG is not one of: ${levels.join(", ")}`))
-)
+/**
+ * The log level in an environment. Fails with `CannotRun` if it is unknown. It does not use `Config`, because every node
+ * would load that module for this one variable.
+ */
+const levelIn = (environment: NodeJS.ProcessEnv): Effect.Effect<LogLevel.LogLevel, CannotRun> => {
+  const level = levels.find((name) => name === (environment["GLOMERS_LOG"] || "info"))
+  return level === undefined
+    ? cannotRun(`GLOMERS_LOG is not one of: ${levels.join(", ")}`)
+    : Effect.succeed(String.capitalize(level))
+}
 
 /** Ends the process with the exit code for the result of its main effect. See `CommandLine.ts` for the codes. */
 export const teardown: Runtime.Teardown = (exit, onExit) => onExit(Exit.isSuccess(exit) ? 0 : failureCode(exit.cause))

@@ -16,7 +16,7 @@ import { withoutNotes } from "./withoutNotes.ts"
 export const invoke = Effect.fnUntraced(
   function* (args: ReadonlyArray<string>, env: Record<string, string> = {}) {
     const exit = yield* Effect.exit(
-      reported(CommandLine.run(args)).pipe(
+      reported(CommandLine.run(args), env).pipe(
         Effect.provide([
           Stdio.layerTest({ args: Effect.succeed(args) }),
           ConfigProvider.layer(ConfigProvider.fromEnv({ env }))
