@@ -28,6 +28,13 @@ const owners = [
   { name: "a bridged local fold", line: (flags: string) => bridged(flags, "folds.ts local"), ...set }
 ]
 
+/** A run is valid only if a `cas` succeeds. In a short run on a busy machine, every random `cas` may miss. */
+const matchingCalls = Array.from({ length: 10 }, (_, value) => [
+  { f: "write", value: [0, value] },
+  { f: "cas", value: [0, [value, value + 10]] },
+  { f: "read", value: [0, null] }
+]).flatMap((calls) => calls.map((call) => ({ time: 0, client: 0, ...call })))
+
 const everything = (folder: string) => globSync("**/*", { cwd: folder })
 
 describe.skipIf(!NatsServer.isInstalled).each(owners)("$name", ({ line, read, write }) => {
@@ -166,10 +173,10 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
   )
 
   it.live.each([
-    ["3a", { type: "broadcast", message: 77 }],
-    ["3b", { type: "broadcast", message: 77 }],
-    ["lin-kv", { type: "write", key: 1, value: 77 }]
-  ] as const)("of %s is tested with an old folder only if no client has written to it", ([challenge, request]) =>
+    ["3a", { type: "broadcast", message: 77 }, "--rate 60"],
+    ["3b", { type: "broadcast", message: 77 }, "--rate 60"],
+    ["lin-kv", { type: "write", key: 1, value: 77 }, `--operations ${JSON.stringify(matchingCalls)}`]
+  ] as const)("of %s is tested with an old folder only if no client has written to it", ([challenge, request, load]) =>
     onServer(function* () {
       const [{ remove, run, start }, root] = [yield* machine(), yield* temporaryDirectory]
       for (const requests of [[], [request]]) {
@@ -183,9 +190,11 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
         const line = `node ${challenge} --nodes 1 --node n0 ${flags}`
         yield* (yield* start(line, "n0")).stop
         const node = yield* start(line, "n0")
-        const { code, stderr } = yield* run(`test --time-limit 2 --rate 60 --recovery 1 --nemesis= --out ${root}/store`)
+        const { code, stderr, stdout } = yield* run(
+          `test --time-limit 2 ${load} --recovery 1 --nemesis= --out ${root}/store`
+        )
         assert.strictEqual(stderr.includes("has started with a client's data"), requests.length > 0, stderr)
-        assert.strictEqual(code, 2 * requests.length)
+        assert.strictEqual(code, 2 * requests.length, stdout)
         yield* Effect.andThen(node.stop, remove)
       }
     })
