@@ -4,7 +4,7 @@
  */
 import { Duration } from "effect"
 import { callsWhere } from "../checkers/callsWhere.ts"
-import { isTemporaryRefusal, recoveryNanos } from "../checkers/Composite.ts"
+import { isTemporaryRefusal, recoveryNanos, startNanos } from "../checkers/Composite.ts"
 import type { Call, ClientOperation, History } from "../record/History.ts"
 import * as Trace from "../record/Trace.ts"
 import { areDelaysRecorded, shortDelay } from "./areDelaysRecorded.ts"
@@ -14,7 +14,7 @@ import type { TestRecord } from "./TestProgram.ts"
 /** The completions of those refusals. If the record lacks its messages, any message may have been late. */
 export const find = (record: TestRecord, options: TestOptions): ReadonlySet<ClientOperation> => {
   const refusals = candidates(record.history, options)
-  const isExplained = refusals.length === 0 || record.journal.length === 0 ? () => true : lateness(record)
+  const isExplained = refusals.length === 0 || record.journal.length === 0 ? () => true : lateness(record, options)
   return new Set(refusals.filter(isExplained).map(({ completion }) => completion!))
 }
 
@@ -27,9 +27,11 @@ export const candidates = (history: History, options: TestOptions): ReadonlyArra
       )
 
 /** Returns a function that checks whether a message was late during a call or shortly before. Calls come in order. */
-const lateness = ({ journal, originNanos }: TestRecord): ((call: Call) => boolean) => {
+const lateness = ({ journal, originNanos }: TestRecord, { latency }: TestOptions): ((call: Call) => boolean) => {
+  // The test's latency is no fault. But it prolongs the start of a node, which can take many round trips.
+  const dueAt = (sent: number): number => sent + nanosOf(shortDelay) + (sent > startNanos ? nanosOf(latency) : 0)
   const late = Trace.make({ journal: journal.filter(Trace.isBetweenServers), originNanos }).messages.filter(
-    ({ received = Infinity, sent }) => received - sent > shortNanos
+    ({ received = Infinity, sent }) => received > dueAt(sent)
   )
   let [next, lateUntil] = [0, -Infinity]
   return ({ completion, invocation }) => {
@@ -40,4 +42,4 @@ const lateness = ({ journal, originNanos }: TestRecord): ((call: Call) => boolea
   }
 }
 
-const shortNanos = Duration.toMillis(shortDelay) * 1e6
+const nanosOf = (duration: Duration.Duration): number => Duration.toMillis(duration) * 1e6

@@ -7,13 +7,18 @@ import { type History, type Operation, pairs } from "../record/History.ts"
 export const withFinalSteps = (history: History): History => {
   const counterparts = pairs(history)
   return history.map((entry) => {
-    const steps = entry.type === "invoke" ? stepsOf(counterparts.get(entry)) : []
-    return steps.length === 0 ? entry : { ...entry, value: steps.map(asRequested) }
+    const completion = entry.type === "invoke" ? counterparts.get(entry) : undefined
+    const steps = stepsOf(completion)
+    // After a broken connection, a tool may list only the confirmed steps, although the others have taken effect too.
+    const isCut = completion?.type !== "ok" && steps.length < stepsOf(entry).length
+    return steps.length === 0 || isCut ? entry : { ...entry, value: steps.map(asRequested) }
   })
 }
 
-/** Empty if the transaction has no completion, or if the tool has left out its value. */
-const stepsOf = (completion: Operation | undefined): ReadonlyArray<unknown> =>
-  Array.isArray(completion?.value) ? completion.value : []
+type Step = ReadonlyArray<unknown>
 
-const asRequested = (step: unknown): unknown => (Array.isArray(step) && step[0] === "r" ? ["r", step[1], null] : step)
+/** Empty if the transaction has no completion, or if the tool has left out its steps. */
+const stepsOf = (operation: Operation | undefined): ReadonlyArray<Step> =>
+  Array.isArray(operation?.value) && operation.value.every(Array.isArray) ? operation.value : []
+
+const asRequested = (step: Step): Step => (step[0] === "r" ? ["r", step[1], null] : step)

@@ -57,6 +57,7 @@ const neverFromFiles: ReadonlySet<Finding["kind"]> = new Set([
   "changed-write",
   "hidden-records",
   "inconsistent-offsets",
+  "internal",
   "lost-record",
   "refused-commit",
   "unseen"

@@ -81,6 +81,7 @@ describe("a wrong node on real files", () => {
     ["returns a constant total", "g-counter", "elements : sum", "elements : 1000"],
     ["counts each addition many times", "g-counter", "sum += delta", "sum += 20 * delta"],
     ["reads zero from a missing register", "txn-rw-register", "values.get(key) ?? null", "values.get(key) ?? 0"],
+    ["answers a read with its key", "txn-rw-register", "values.get(key) ?? null", "key"],
     ["garbles writes", "txn-rw-register", 'f === "w" ? value :', 'f === "w" ? value + 1000 :'],
     ["confuses registers", "txn-rw-register", "values.get(key) ?? null", "values.get(key ^ 1) ?? null"],
     ["garbles records", "kafka", "push(msg)", "push(msg + 1000)"],

@@ -63,6 +63,8 @@ describe("a refused commit", () => {
     { waiting: 7 },
     { settings: { latency: "100 millis" } },
     { error: busy, message: [1, 3] },
+    { error: busy, message: [1.8, 1.909], settings: { latency: "100 millis" } },
+    { error: busy, message: [1.8, 1.82], settings: { latency: "11 millis" } },
     ...delaying.flatMap((settings): ReadonlyArray<Refusal> => [
       { settings, message: [1, 3] },
       { settings, error: busy, message: [1.995, 2.004] },
@@ -95,8 +97,10 @@ describe("a refused commit", () => {
   it.each<Refusal>(
     delaying.flatMap((settings) => [
       { settings, message: [1, 3] },
-      { settings, message: [1.995, 2.006] },
+      { settings, message: [settings.latency ? 1.895 : 1.995, 2.006] },
       { settings, message: [0.5, 1], atSeconds: 6 },
+      // A start can take many round trips.
+      { settings, message: [0.9, 0.911] },
       { settings, message: [1] },
       { settings, message: [1, 3], isCommit: false },
       // A stored run may lack its messages.

@@ -77,6 +77,27 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers check", (it) =
     )
   )
 
+  it.effect.each([[[["w", 1, 1]]], [[]], [["timeout"]], [["timeout", "after", 5]]])(
+    "keeps the writes of an invocation whose unknown outcome has only %j",
+    ([confirmed]) =>
+      Effect.forEach(["txn-rw-register", "txn-list-append"], (workload) =>
+        Effect.gen(function* () {
+          const [write, read] = workload === "txn-list-append" ? ["append", [1]] : ["w", 1]
+          const both = (f: string, value: unknown) => [1, 2].map((key) => [f, key, value])
+          const entries = [
+            { type: "invoke", process: 0, f: "txn", value: both(write, 1) },
+            { type: "info", process: 0, f: "txn", value: confirmed },
+            { type: "invoke", process: 1, f: "txn", value: both("r", null) },
+            { type: "ok", process: 1, f: "txn", value: both("r", read) }
+          ]
+          const text = JSON.stringify(entries).replaceAll('"w"', `"${write}"`)
+          const { stderr, stdout } = yield* check("history.json", text, "-w", workload, "--json")
+          assert.notInclude(stdout, "garbage-read")
+          assert.notStrictEqual(JSON.parse(stdout).results["valid?"], false, stderr)
+        })
+      )
+  )
+
   it.effect("names the process and the failed addition that explains its read", () =>
     Effect.gen(function* () {
       const { code, stdout } = yield* strictly(counter("7 ok add 10", "7 fail add 2", "7 fail add 5", "8 ok read 15"))
