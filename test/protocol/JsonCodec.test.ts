@@ -264,7 +264,7 @@ describe("JsonCodec", () => {
     const { encode } = FoldCodec.ofSnapshots("the snapshot", Schema.Struct({ a: Schema.Int, b: Schema.Any }), {})
     assert.throws(() => encode([{ a: 0.5, b: 1 }]), "the snapshot does not fit its schema: [0].a: Expected an integer")
     assert.include(
-      Result.getOrThrow(Result.flip(encode([{ a: 1, b: Number.NaN }]))).text,
+      Result.getOrThrow(Result.flip(encode([{ a: 1, b: Number.NaN }]))).reason,
       "[0].b: Expected JSON, got NaN"
     )
   })

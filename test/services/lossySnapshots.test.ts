@@ -215,7 +215,30 @@ describe("a replica whose snapshot would lose a field", () => {
       yield* Effect.andThen(Effect.replicateEffect(cluster.call("n0", Calls.add, {}), 29), TestClock.adjust("1 minute"))
       yield* Effect.andThen(cluster.restart("n1"), TestClock.adjust("2 seconds"))
       assert.strictEqual((yield* cluster.call("n1", Calls.count, {})).count, 20)
-      assert.isTrue(log.entries.some(({ text }) => text.includes("loses the field [0].ones")))
+      assert.isTrue(log.entries.some(({ text }) => /needs a snapshot.* would lose the field \[0\]\.ones/.test(text)))
+    })
+  )
+
+  const stamped = {
+    name: "a field",
+    warning: /would lose the field \[0\]\.turn\./,
+    element: Tens,
+    toElement: (count: number) => ({ tens: Math.floor(count / 10), turn: turn++ }),
+    toCount: join
+  }
+
+  it.effect.each([stamped, misread])("stores a peer's snapshot that its log lacks, even without $name", (design) =>
+    Effect.gen(function* () {
+      const log = LogRecorder.make()
+      const options = { durability: "synced", settings: outsideOfTests(log.layer) } as const
+      const cluster = yield* TestCluster.start(layerOf(kinds.gossip(design)), options)
+      yield* Effect.andThen(Effect.replicateEffect(cluster.call("n0", Calls.add, {}), 29), TestClock.adjust("1 minute"))
+      yield* cluster.replaceDisk("n1")
+      yield* Effect.andThen(cluster.restart("n1"), TestClock.adjust("2 seconds"))
+      assert.strictEqual((yield* cluster.call("n1", Calls.count, {})).count, 20)
+      yield* Effect.andThen(cluster.crash("n0"), cluster.restart("n1"))
+      assert.strictEqual((yield* cluster.call("n1", Calls.count, {})).count, 20)
+      assert.isTrue(log.entries.some(({ text }) => text.includes("needs a snapshot") && design.warning.test(text)))
     })
   )
 })

@@ -10,6 +10,7 @@
 import { Equal, Predicate, Result, type Schema } from "effect"
 import { isList } from "../../../src/protocol/Json.ts"
 import { excerpt } from "../../../src/protocol/Text.ts"
+import { keepsLog } from "../../../src/services/shared/FoldCodec.ts"
 import type { RaftObserver, RaftState } from "../../../src/services/TestHooks.ts"
 
 /** A node's state at one position of the log. The snapshot is taken at once, in case the fold changes it in place. */
@@ -29,8 +30,8 @@ export const make = (test: object): RaftObserver => {
     const taken = current.index % (strides.get(current.log) ?? 1) === 0 ? attempt(current.snapshot) : undefined
     if (taken === undefined || Result.isFailure(taken)) {
       // Snapshots that lose a field would hide a difference in that field.
-      if (taken?.failure.lossy !== undefined) {
-        throw new Error(taken.failure.text)
+      if (taken?.failure.losesField === true) {
+        throw new Error(keepsLog(taken.failure))
       }
       return
     }

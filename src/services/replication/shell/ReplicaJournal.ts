@@ -1,8 +1,9 @@
 /** Keeps a replica on its node's disk: a checkpoint of the application's state, and the items that followed it. */
-import { Effect, Ref, Result, Schema, type Scope } from "effect"
+import { Effect, FiberSet, Ref, Result, Schema, type Scope } from "effect"
 import { Json } from "../../../protocol/Json.ts"
 import { NodeId } from "../../../protocol/NodeId.ts"
 import { nowMillis } from "../../Time.ts"
+import * as FoldCodec from "../../shared/FoldCodec.ts"
 import { Incarnation } from "../../shared/Incarnation.ts"
 import * as MessageBudget from "../../shared/MessageBudget.ts"
 import type { Storage } from "../../storage/Storage.ts"
@@ -50,6 +51,9 @@ export const open = Effect.fnUntraced(function* (
   const { hasSnapshots, limits, millis, nodeIds, self } = replica.settings
   /** The earliest time at which a failed checkpoint may be written again. */
   const renewAt = yield* Ref.make(-Infinity)
+  const runFork = yield* FiberSet.makeRuntime<never>()
+
+  const write = (state: Logs.Items): void => checkpointUnsafe([checkpointOf(nodeIds, replica.logs)], state)
 
   /**
    * Replaces all entries by a checkpoint. If writing it fails, the next `sync` calls `renew`. `screen` may postpone a
@@ -57,17 +61,26 @@ export const open = Effect.fnUntraced(function* (
    */
   const checkpoint = (screen: Journal.Journal<unknown>["unlessTooLarge"] = Result.succeed): void => {
     if (hasSnapshots) {
-      Result.match(Result.flatMap(application.take("disk"), screen), {
-        onSuccess: (state) => checkpointUnsafe([checkpointOf(nodeIds, replica.logs)], state),
-        onFailure: journal.postponeUnsafe
-      })
+      Result.match(Result.flatMap(application.take(), screen), { onSuccess: write, onFailure: journal.postponeUnsafe })
     }
   }
+
+  /** Writes a checkpoint even with a flaw, because the entries lack a peer's snapshot, or a sync waits for it. */
+  const checkpointAnyway = (): void =>
+    Result.match(application.takeAnyway(), {
+      onSuccess: ({ elements, flaw }) => {
+        write(elements)
+        if (flaw !== undefined) {
+          runFork(FoldCodec.report(flaw, FoldCodec.needsSnapshot))
+        }
+      },
+      onFailure: journal.postponeUnsafe
+    })
 
   const renew = Effect.gen(function* () {
     const now = yield* nowMillis
     if (yield* Ref.modify(renewAt, (at) => (now < at ? [false, at] : [true, now + millis.retryCheckpointEvery]))) {
-      checkpoint()
+      checkpointAnyway()
     }
   })
 
@@ -89,7 +102,7 @@ export const open = Effect.fnUntraced(function* (
 
   /** Whether an action changes the application's state other than by items, so only a checkpoint can record it. */
   const needsCheckpoint = ({ _tag }: Action): boolean =>
-    _tag === "Merge" || ((_tag === "Retired" || _tag === "Settled") && application.observesSettling)
+    (_tag === "Retired" || _tag === "Settled") && application.observesSettling
 
   /** Journals items in records of at most a message's size, as a closing gap delivers many messages' items at once. */
   const append = (log: LogName, from: number, all: Logs.Items): void => {
@@ -116,7 +129,9 @@ export const open = Effect.fnUntraced(function* (
           append(action.log, action.first, action.items)
         }
       }
-      if (actions.some(needsCheckpoint)) {
+      if (hasSnapshots && actions.some(({ _tag }) => _tag === "Merge")) {
+        checkpointAnyway()
+      } else if (actions.some(needsCheckpoint)) {
         checkpoint()
       } else if (journal.isCheckpointDue()) {
         checkpoint(journal.unlessTooLarge)

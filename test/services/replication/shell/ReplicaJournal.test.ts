@@ -49,6 +49,7 @@ const open = Effect.fnUntraced(function* (stored: ReadonlyArray<unknown>, failur
     originOf: ([node, incarnation]) => ({ node: nodeIds[node]!, incarnation }),
     observesSettling: false,
     take: () => Result.succeed([]),
+    takeAnyway: () => Result.succeed({ elements: [] }),
     refusalOf: () => undefined,
     refusalOfItem: () => undefined
   }).pipe(Effect.provideService(Storage, disk), Effect.provide(Logger.layer([])))
