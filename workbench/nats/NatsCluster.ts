@@ -238,7 +238,9 @@ export const remove = Effect.fn("Cluster.remove")(function* <E = never, R = neve
   yield* Effect.forEach(Array.difference(buckets, last), Bucket.destroy, { discard: true })
   if (Option.isSome(id)) {
     const { replicas } = yield* Effect.orElseSucceed(read(cluster), () => ({ replicas: 1 }))
-    const removals = yield* Effect.provideService(openRemovals, Bucket.Replicas, replicas)
+    // While a server is down, the others refuse that many replicas. A later removal then adds them.
+    const replicated = Effect.provideService(openRemovals, Bucket.Replicas, replicas)
+    const removals = yield* Effect.catchTag(replicated, "Refused", () => openRemovals)
     yield* removals.write(`${cluster}-${id.value.value}`, true)
   }
   yield* Effect.forEach(last, Bucket.destroy, { discard: true })

@@ -1,6 +1,7 @@
 /**
  * The place where a node last had its data: a machine and a directory. The server stores that place, and so does the
- * node's folder, whose copy keeps it. So a node can tell a copy from a folder that is empty or outdated.
+ * node's folder, whose copy keeps it. So a node can tell a copy from a folder that is empty or outdated. The folder also
+ * has the revision of the server's entry, which shows when it is the server that is outdated, as after a restore.
  */
 import { Effect, FileSystem, Option, Path, Schema } from "effect"
 import * as Os from "node:os"
@@ -27,20 +28,23 @@ export const of = Effect.fnUntraced(function* (
 ) {
   const fileSystem = yield* FileSystem.FileSystem
   const folder = yield* DataFolder.pathOf(directory, node)
-  const [file, mark] = [`${folder}/place`, `${folder}/replaced`]
+  const [file, revisionFile, mark] = [`${folder}/place`, `${folder}/place.revision`, `${folder}/replaced`]
   const here = `${Os.hostname()}:${(yield* Path.Path).resolve(directory)}`
   const places = yield* Bucket.open(NatsCluster.bucket(cluster, "record"), Schema.String)
-  const read = (key: string) => Effect.map(places.read(key), (entry) => Option.getOrUndefined(entry)?.value)
   const [placeKey, kindKey] = [`folder/${node}`, `replica/${node}`]
 
-  const latest = yield* read(placeKey)
-  // A folder of 0.10.13 names no place.
-  const named = Option.getOrUndefined(yield* Effect.option(fileSystem.readFileString(file)))
+  const textOf = (path: string) => Effect.orElseSucceed(fileSystem.readFileString(path), () => "")
+
+  const { revision = 0, value: latest } = Option.getOrUndefined(yield* places.read(placeKey)) ?? {}
+  // A folder of 0.10.13 names no place, and a crash may have emptied the file.
+  const named = (yield* textOf(file)) || undefined
+  const [clusterId, folderRevision] = (yield* textOf(revisionFile)).split(" ")
+  const isAhead = Number(folderRevision) > revision && clusterId === (yield* NatsCluster.idOf(cluster))
   const hasJournal = (yield* Journals.pathsIn(folder)).length > 0
   // 0.11.0 recorded no kind, and recorded a place even if its node then failed to start.
-  const kind = yield* read(kindKey)
+  const kind = Option.getOrUndefined(yield* places.read(kindKey))?.value
   const isWhole = hasJournal || (kind === undefined && named === latest)
-  const lacksData = latest !== undefined && !(isWhole && (latest === here || (named ?? latest) === latest))
+  const lacksData = latest !== undefined && !(isWhole && (isAhead || latest === here || (named ?? latest) === latest))
   const mayLackData = !lacksData || (isReplica ?? kind === "true") || (yield* Effect.isSuccess(fileSystem.access(mark)))
 
   const wayBack = `start ${node} with that folder as its --data-dir, or with a copy of it`
@@ -62,8 +66,9 @@ export const of = Effect.fnUntraced(function* (
       : undefined,
     /** Records that the node has its data in this folder from now on. */
     settle: Effect.gen(function* () {
-      yield* places.write(placeKey, here)
+      const written = yield* places.write(placeKey, here)
       yield* fileSystem.writeFileString(file, here)
+      yield* fileSystem.writeFileString(revisionFile, `${yield* NatsCluster.idOf(cluster)} ${written}`)
       if (yield* fileSystem.exists(mark)) {
         // The operator has created this folder only in order to mark it.
         yield* Effect.ignore(fileSystem.chmod(folder, 0o700))

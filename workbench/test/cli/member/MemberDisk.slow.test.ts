@@ -112,6 +112,52 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
     })
   )
 
+  it.live(
+    "continues in the folder to which it has moved since the backup of its server, but in no foreign folder",
+    () =>
+      onServer(function* () {
+        const [server, { call, run, start }, root] = [
+          yield* NatsServer.NatsServer,
+          yield* machine(),
+          yield* temporaryDirectory
+        ]
+        const inFolder = (name: string) => `node lin-kv --nodes 1 --node n0 --data-dir ${root}/${name}`
+        yield* (yield* start(inFolder("first"), "n0")).stop
+        const restore = yield* server.backUp
+        yield* server.start
+        cpSync(`${root}/first`, `${root}/second`, { recursive: true })
+        const moved = yield* start(inFolder("second"), "n0")
+        yield* Effect.andThen(call(lin.write), moved.stop)
+        yield* server.kill.pipe(Effect.andThen(restore), Effect.andThen(server.start))
+
+        const { url } = yield* NatsServer.make()
+        for (let starts = 0; starts < 4; starts++) {
+          const other = yield* Process.start(`${inFolder("foreign")} --cluster demo --transport ${url}`.split(" "))
+          yield* other.errorOutput(/(n0 is up)/)
+          yield* Effect.andThen(other.signal("SIGTERM"), other.ending)
+        }
+        assert.include((yield* run(inFolder("foreign"))).stderr, "lacks the data")
+
+        const next = yield* start(inFolder("second"), "n0")
+        assert.include(yield* call(lin.read), "77")
+        yield* next.stop
+        assert.include((yield* run(inFolder("first"))).stderr, "lacks the data")
+      })
+  )
+
+  it.live("takes a copy of its folder although a crash has emptied the name of its place", () =>
+    onServer(function* () {
+      const [{ call, start }, root] = [yield* machine(), yield* temporaryDirectory]
+      const inFolder = (name: string) => `node lin-kv --nodes 1 --node n0 --data-dir ${root}/${name}`
+      const first = yield* start(inFolder("first"), "n0")
+      yield* Effect.andThen(call(lin.write), first.stop)
+      writeFileSync(`${root}/first/n0/place`, "")
+      renameSync(`${root}/first`, `${root}/second`)
+      yield* start(inFolder("second"), "n0")
+      assert.include(yield* call(lin.read), "77")
+    })
+  )
+
   it.live("starts beside the folder of a cluster of the same name on another server", () =>
     onServer(function* () {
       const { call, start, state } = yield* machine()
