@@ -210,7 +210,8 @@ export const take = Effect.fn("Lease.take")(function* (
       return yield* new TemporarilyUnavailable({ text: `this process may not be ${node} now` })
     }
     const answer = yield* Effect.exit(call)
-    const isKnown = yield* Effect.isSuccess(request((connection) => connection.flush()))
+    const roundTrip = request((connection) => connection.flush())
+    const isKnown = yield* Effect.isSuccess(Effect.timeout(roundTrip, leaseMillis))
     return yield* isKnown && isHeld() ? answer : new Timeout({ text: `this process may no longer be ${node}` })
   })
   return { node, answering, isHeld, isPredecessorGone, observer: rollbacks.observer, lost }

@@ -81,7 +81,7 @@ const layerOrExited = (args: ReadonlyArray<string>): Layer.Layer<NatsServer, Exi
         url: `nats://127.0.0.1:${port}`,
         pids: [child.pid!],
         kill,
-        freeze: Effect.sync(() => void running?.child.kill("SIGSTOP")),
+        freeze: Effect.suspend(() => (running === undefined ? Effect.void : freeze(running.child))),
         backUp: Effect.gen(function* () {
           yield* kill
           const backup = `${folder}.backup`
@@ -131,7 +131,7 @@ const layerThreeOrExited = (args: Arguments): Layer.Layer<NatsServer, Exited> =>
         url: servers.map(({ url }) => url).join(","),
         pids: servers.flatMap(({ pids }) => pids),
         kill: current(({ kill }) => kill),
-        freeze: current(({ freeze }) => freeze),
+        freeze: current((server) => server.freeze),
         start: Effect.andThen(
           current(({ start }) => start),
           Effect.sync(() => void next++)
@@ -181,6 +181,14 @@ export const layerThreeConnected = connected(layerThree())
 function connected(server: Layer.Layer<NatsServer>) {
   return Layer.provideMerge(layerConnection, Layer.merge(server, Layer.succeed(References.MinimumLogLevel, "Error")))
 }
+
+/** Stops a process, and waits for that: its threads go on answering until one of them has received the signal. */
+const freeze = Effect.fnUntraced(function* (child: ChildProcess): Effect.fn.Return<void> {
+  const state = Effect.sync(() => execFileSync("ps", ["-o", "stat=", "-p", String(child.pid)], { encoding: "utf8" }))
+  if (child.kill("SIGSTOP")) {
+    yield* Effect.repeat(state, { until: (text) => text.includes("T"), schedule: Schedule.spaced("1 milli") })
+  }
+})
 
 interface Running {
   readonly child: ChildProcess

@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Bucket from "../../nats/Bucket.ts"
+import { Heartbeat } from "../../nats/connect.ts"
 import * as Lease from "../../nats/Lease.ts"
 import { jetStream } from "../../nats/Nats.ts"
 import { ClusterName } from "../../nats/NatsCluster.ts"
@@ -25,6 +26,21 @@ describe.skipIf(!NatsServer.isInstalled)("the lease of a node", () => {
       Effect.scoped,
       Effect.provide(NatsServer.layerConnected),
       Effect.provideService(Lease.LeaseTime, Duration.minutes(10))
+    )
+  )
+
+  it.live("fails an answer once it has expired, without waiting for a frozen server to count as gone", () =>
+    Effect.gen(function* () {
+      const { freeze, kill } = yield* NatsServer.NatsServer
+      const { answering } = yield* Lease.take(cluster, nodes, nodes[0])
+      const error = yield* Effect.flip(answering(freeze))
+      assert.deepInclude(error, { _tag: "Timeout", text: "this process may no longer be n0" })
+      yield* kill
+    }).pipe(
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected),
+      Effect.provideService(Heartbeat, Duration.hours(1)),
+      Effect.provideService(Lease.LeaseTime, Duration.seconds(6))
     )
   )
 })
