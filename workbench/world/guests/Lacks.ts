@@ -52,4 +52,4 @@ const completed = <A extends object>(members: A, missing: (key: string) => unkno
   )
 
 /** Promises, JSON, imports and `inspect` look for these members in any object. */
-const probes: ReadonlySet<string> = new Set(["then", "toJSON", "default", "__esModule", "href"])
+const probes: ReadonlySet<string> = new Set(["then", "toJSON", "default", "__esModule", "href", "length"])

@@ -1,6 +1,6 @@
 /** What the syntax tree of a program proves about its use of the library's `Node`. */
 import type * as Acorn from "acorn"
-import { ancestor, fullAncestor, simple } from "acorn-walk"
+import { ancestor, findNodeAt, fullAncestor, simple } from "acorn-walk"
 import { Result } from "effect"
 import * as ModuleSyntax from "../../../world/guests/ModuleSyntax.ts"
 
@@ -12,21 +12,22 @@ export interface Outline {
   readonly earlyRead?: number | undefined
 }
 
-/** The outline is empty for a program that has no variable for a `new Node()`, or that has its own class `Node`. */
+/** The outline is empty for a program that does not import `Node`, or that makes none. */
 export const make = (code: string): Outline => {
   const tree = Result.getOrUndefined(ModuleSyntax.parse(code))?.tree
   const variables = tree?.body.flatMap((each) => (each.type === "VariableDeclaration" ? each.declarations : [])) ?? []
-  const node = variables.find(({ init }) => init?.type === "NewExpression" && nameOf(init.callee) === "Node")
   const isImported =
     tree?.body.some((each) => each.type === "ImportDeclaration" && declaredBy(each).includes("Node")) ||
     variables.some(({ id }) => keysOf(id).includes("Node"))
-  if (tree === undefined || node === undefined || !isImported) {
+  if (tree === undefined || !isImported || !hasNewNode(tree)) {
     return {}
   }
   const registrations = usesOf(tree, "on").map(({ call }) => call?.arguments ?? [])
   const handlers = new Map(registrations.map(([type, handler]) => [ModuleSyntax.textOf(type), handler]))
-  const name = nameOf(node.id)
-  const earlyRead = variables.find((variable) => readsNames(variable, name) && isForGood(variable, tree, name))
+  const name = nameOf(variables.find(({ init }) => isNewNode(init))?.id)
+  const earlyRead = variables.find(
+    (each) => name !== undefined && readsNames(each, name) && isForGood(each, tree, name)
+  )
   return {
     ...(!handlers.has(undefined) && { handlers: handlers as ReadonlyMap<string, Acorn.AnyNode | undefined> }),
     lacksRun: usesOf(tree, "run").every(({ isStatement }) => isStatement),
@@ -51,6 +52,12 @@ export const returnsNothing = (handler: Acorn.AnyNode | undefined): boolean =>
   !evaluated(handler.body).some((part) => part.type === "ReturnStatement" && part.argument)
 
 const { declaredBy, nameOf, variablesIn } = ModuleSyntax
+
+const isNewNode = (part: Acorn.AnyNode | null | undefined): boolean =>
+  part?.type === "NewExpression" && nameOf(part.callee) === "Node"
+
+const hasNewNode = (tree: Acorn.Program): boolean =>
+  findNodeAt(tree, undefined, undefined, (_, part) => isNewNode(part as Acorn.AnyNode)) !== undefined
 
 /** Every place that takes a member of this name from any object, with the call if the member is called there. */
 const usesOf = (tree: Acorn.Program, name: string) => {

@@ -62,6 +62,8 @@ const interactive = (
   return check("history.json", JSON.stringify(entries), ...flags)
 }
 
+const both = (f: string, value: unknown) => [1, 2].map((key) => [f, key, value])
+
 layer(NodeServices.layer, { excludeTestServices: true })("glomers check", (it) => {
   it.effect.each(Object.keys(beginnings))("judges the final steps of transactions whose invocations have %s", (known) =>
     Effect.forEach(["txn-rw-register", "txn-list-append"], (workload) =>
@@ -83,7 +85,6 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers check", (it) =
       Effect.forEach(["txn-rw-register", "txn-list-append"], (workload) =>
         Effect.gen(function* () {
           const [write, read] = workload === "txn-list-append" ? ["append", [1]] : ["w", 1]
-          const both = (f: string, value: unknown) => [1, 2].map((key) => [f, key, value])
           const entries = [
             { type: "invoke", process: 0, f: "txn", value: both(write, 1) },
             { type: "info", process: 0, f: "txn", value: confirmed },

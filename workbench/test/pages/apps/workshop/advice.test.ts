@@ -17,6 +17,9 @@ const test = (challenge: string, handlers: string, faults = {}) => {
   return { code, run: NodeRun.run(scenario, program), smallest: NodeRun.smallest({ scenario, program }) }
 }
 
+const inMain = (lines) =>
+  `import { Node } from "./maelstrom.mjs"\nfunction main() {\nconst node = new Node()\n${lines}\n}\nmain()`
+
 const refusing = '() => { throw new MaelstromError(11, "busy") }'
 
 /** Like `test`, for a whole program. */
@@ -320,6 +323,14 @@ setInterval(() => { for (const to in outbox) { node.send(to, { type: "news", all
     Effect.gen(function* () {
       const { code, run } = test(challenge, program)
       assert.include(adviceOn(challenge, yield* run, code), "Line 4 runs before the node has its name")
+    })
+  )
+
+  it.effect("names the mistakes of a node that a function makes", () =>
+    Effect.gen(function* () {
+      const code = inMain(`${tellingOne("", "node.ids", "")}\nnode.run()`)
+      assert.include(adviceOn("3b", yield* testOf("3b", code), code), "no handler for “news”")
+      assert.include((yield* stoppedBy(testOf("1", inMain("")), inMain(""))).text, "node.run() is missing")
     })
   )
 

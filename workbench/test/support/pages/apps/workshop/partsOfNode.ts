@@ -67,6 +67,7 @@ const commonJs = { format: asCommonJs }
 const stopped = { verdict: "stopped" }
 
 export const partsOfNode = [
+  ...["process", "globalThis", "import.meta", "{ performance, crypto }"].map((part) => after(`console.error(${part})`)),
   keeping("globalThis.seen ??= []"),
   keeping("global.seen ??= []"),
   keeping("globalThis.all ??= [], all"),
