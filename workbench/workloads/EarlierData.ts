@@ -126,7 +126,7 @@ interface FirstRead {
   readonly values: ReadonlyArray<unknown>
   /** The distinct values that a client of a test may write, but that none had begun to write to this key. */
   readonly unwritten: ReadonlyArray<number>
-  /** Whether one of those values can be neither that of another key, nor a garbled write of a transaction. */
+  /** Whether one of those values can be neither that of another key, nor a garbled step of a transaction. */
   readonly isOriginal: boolean
 }
 
@@ -138,7 +138,9 @@ const firstReads = (workload: AnyWorkload, history: History, options: CheckOptio
     const lowest = key === undefined ? 0 : 1
     const numbers = [...new Set(values)].filter((value): value is number => Number.isInteger(value))
     const unwritten = numbers.filter((value) => value >= lowest && byKey.get(key)?.has(value) !== true)
-    const isOriginal = unwritten.some((value) => !anywhere.has(value)) && !(f === "txn" && byKey.has(key))
+    const isOriginal = unwritten.some(
+      (value) => !anywhere.has(value) && !(f === "txn" && (byKey.has(key) || value === key))
+    )
     return { node, f, key, values, unwritten, isOriginal }
   }
   for (const operation of clientOperations(history)) {
