@@ -240,7 +240,7 @@ export const remove = Effect.fn("Cluster.remove")(function* <E = never, R = neve
     const { replicas } = yield* Effect.orElseSucceed(read(cluster), () => ({ replicas: 1 }))
     // While a server is down, the others refuse that many replicas. A later removal then adds them.
     const replicated = Effect.provideService(openRemovals, Bucket.Replicas, replicas)
-    const removals = yield* Effect.catchTag(replicated, "Refused", () => openRemovals)
+    const removals = yield* Effect.catch(replicated, () => openRemovals)
     yield* removals.write(`${cluster}-${id.value.value}`, true)
   }
   yield* Effect.forEach(last, Bucket.destroy, { discard: true })
