@@ -1,7 +1,7 @@
 /**
  * The place where a node last had its data: a machine and a directory. The server stores that place, and so does the
- * node's folder, whose copy keeps it. So a node can tell a copy from a folder that is empty or outdated. The folder also
- * has the revision of the server's entry, which shows when it is the server that is outdated, as after a restore.
+ * node's folder, whose copy keeps it. So a node can tell a copy from a folder that is empty or outdated. The server and
+ * the folder also count the node's starts. If the folder's count is higher, the server was restored from a backup.
  */
 import { Effect, FileSystem, Option, Path, Schema } from "effect"
 import * as Os from "node:os"
@@ -28,21 +28,24 @@ export const of = Effect.fnUntraced(function* (
 ) {
   const fileSystem = yield* FileSystem.FileSystem
   const folder = yield* DataFolder.pathOf(directory, node)
-  const [file, revisionFile, mark] = [`${folder}/place`, `${folder}/place.revision`, `${folder}/replaced`]
+  const [file, startsFile, mark] = [`${folder}/place`, `${folder}/starts`, `${folder}/replaced`]
   const here = `${Os.hostname()}:${(yield* Path.Path).resolve(directory)}`
   const places = yield* Bucket.open(NatsCluster.bucket(cluster, "record"), Schema.String)
-  const [placeKey, kindKey] = [`folder/${node}`, `replica/${node}`]
-
+  const read = (key: string) => Effect.map(places.read(key), (entry) => Option.getOrUndefined(entry)?.value)
+  const [placeKey, startsKey, kindKey] = [`folder/${node}`, `starts/${node}`, `replica/${node}`]
   const textOf = (path: string) => Effect.orElseSucceed(fileSystem.readFileString(path), () => "")
 
-  const { revision = 0, value: latest } = Option.getOrUndefined(yield* places.read(placeKey)) ?? {}
+  const latest = yield* read(placeKey)
   // A folder of 0.10.13 names no place, and a crash may have emptied the file.
   const named = (yield* textOf(file)) || undefined
-  const [clusterId, folderRevision] = (yield* textOf(revisionFile)).split(" ")
-  const isAhead = Number(folderRevision) > revision && clusterId === (yield* NatsCluster.idOf(cluster))
+  const clusterId = yield* NatsCluster.idOf(cluster)
+  const [countedFor, count] = (yield* textOf(startsFile)).split(" ")
+  const startsOfFolder = (countedFor === clusterId && Number(count)) || 0
+  const startsOfServer = Number(yield* read(startsKey)) || 0
+  const isAhead = startsOfFolder > startsOfServer
   const hasJournal = (yield* Journals.pathsIn(folder)).length > 0
   // 0.11.0 recorded no kind, and recorded a place even if its node then failed to start.
-  const kind = Option.getOrUndefined(yield* places.read(kindKey))?.value
+  const kind = yield* read(kindKey)
   const isWhole = hasJournal || (kind === undefined && named === latest)
   const lacksData = latest !== undefined && !(isWhole && (isAhead || latest === here || (named ?? latest) === latest))
   const mayLackData = !lacksData || (isReplica ?? kind === "true") || (yield* Effect.isSuccess(fileSystem.access(mark)))
@@ -66,9 +69,11 @@ export const of = Effect.fnUntraced(function* (
       : undefined,
     /** Records that the node has its data in this folder from now on. */
     settle: Effect.gen(function* () {
-      const written = yield* places.write(placeKey, here)
+      const starts = Math.max(startsOfFolder, startsOfServer) + 1
+      yield* places.write(startsKey, String(starts))
+      yield* places.write(placeKey, here)
       yield* fileSystem.writeFileString(file, here)
-      yield* fileSystem.writeFileString(revisionFile, `${yield* NatsCluster.idOf(cluster)} ${written}`)
+      yield* fileSystem.writeFileString(startsFile, `${clusterId} ${starts}`)
       if (yield* fileSystem.exists(mark)) {
         // The operator has created this folder only in order to mark it.
         yield* Effect.ignore(fileSystem.chmod(folder, 0o700))

@@ -125,13 +125,16 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
         yield* (yield* start(inFolder("first"), "n0")).stop
         const restore = yield* server.backUp
         yield* server.start
+        for (let starts = 0; starts < 3; starts++) {
+          yield* (yield* start(inFolder("first"), "n0")).stop
+        }
         cpSync(`${root}/first`, `${root}/second`, { recursive: true })
         const moved = yield* start(inFolder("second"), "n0")
         yield* Effect.andThen(call(lin.write), moved.stop)
         yield* server.kill.pipe(Effect.andThen(restore), Effect.andThen(server.start))
 
         const { url } = yield* NatsServer.make()
-        for (let starts = 0; starts < 4; starts++) {
+        for (let starts = 0; starts < 6; starts++) {
           const other = yield* Process.start(`${inFolder("foreign")} --cluster demo --transport ${url}`.split(" "))
           yield* other.errorOutput(/(n0 is up)/)
           yield* Effect.andThen(other.signal("SIGTERM"), other.ending)
