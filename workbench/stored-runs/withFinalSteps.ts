@@ -10,8 +10,8 @@ export const withFinalSteps = (history: History): History => {
     const completion = entry.type === "invoke" ? counterparts.get(entry) : undefined
     const steps = stepsOf(completion)
     // After a broken connection, a tool may list only the confirmed steps, although the others have taken effect too.
-    const isCut = completion?.type !== "ok" && steps.length < stepsOf(entry).length
-    return steps.length === 0 || isCut ? entry : { ...entry, value: steps.map(asRequested) }
+    const unconfirmed = completion?.type === "info" ? stepsOf(entry).slice(steps.length) : []
+    return steps.length === 0 ? entry : { ...entry, value: [...steps, ...unconfirmed].map(asRequested) }
   })
 }
 

@@ -99,6 +99,19 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers check", (it) =
       )
   )
 
+  it.effect("takes the confirmed steps of an unknown outcome in place of their placeholders", () =>
+    Effect.gen(function* () {
+      const entries = [
+        { type: "invoke", process: 0, f: "txn", value: both("append", 0) },
+        { type: "info", process: 0, f: "txn", value: [["append", 1, 7]] },
+        { type: "invoke", process: 1, f: "txn", value: [["r", 1, null]] },
+        { type: "ok", process: 1, f: "txn", value: [["r", 1, [7]]] }
+      ]
+      const { code, stdout } = yield* check("history.json", JSON.stringify(entries), "-w", "txn-list-append")
+      assert.strictEqual(code, 0, stdout)
+    })
+  )
+
   it.effect("names the process and the failed addition that explains its read", () =>
     Effect.gen(function* () {
       const { code, stdout } = yield* strictly(counter("7 ok add 10", "7 fail add 2", "7 fail add 5", "8 ok read 15"))
