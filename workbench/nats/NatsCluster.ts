@@ -238,7 +238,7 @@ export const remove = Effect.fn("Cluster.remove")(function* <E = never, R = neve
   yield* Effect.forEach(Array.difference(buckets, last), Bucket.destroy, { discard: true })
   if (Option.isSome(id)) {
     const { replicas } = yield* Effect.orElseSucceed(read(cluster), () => ({ replicas: 1 }))
-    // While a server is down, the others refuse that many replicas. A later removal then adds them.
+    // While a server is down, the others refuse that many replicas. A later removal adds the missing replicas.
     const replicated = Effect.provideService(openRemovals, Bucket.Replicas, replicas)
     const removals = yield* Effect.catch(replicated, () => openRemovals)
     yield* removals.write(`${cluster}-${id.value.value}`, true)

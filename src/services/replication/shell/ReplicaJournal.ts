@@ -65,7 +65,7 @@ export const open = Effect.fnUntraced(function* (
     }
   }
 
-  /** Writes a checkpoint even with a flaw, because the entries lack a peer's snapshot, or a sync waits for it. */
+  /** Writes a checkpoint even with a flaw. Nothing else records a peer's snapshot, or renews a failed checkpoint. */
   const checkpointAnyway = (): void =>
     Result.match(application.takeAnyway(), {
       onSuccess: ({ elements, flaw }) => {
