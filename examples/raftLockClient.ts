@@ -1,6 +1,7 @@
 /** Takes a lock through the first node that is available. The arguments are the URLs of the nodes. */
-import { Effect, Schedule } from "effect"
-import { FetchHttpClient } from "effect/http"
+import * as NodeHttpClient from "@effect/platform-node/NodeHttpClient"
+import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
+import { Console, Effect, Schedule } from "effect"
 import type { RpcError } from "glomers"
 import { RpcClient } from "glomers/client"
 import { Locks } from "./raftLock.ts"
@@ -16,9 +17,13 @@ export const connect = Effect.fn("connect")(function* (urls: ReadonlyArray<strin
         times: 50
       })
     )
-}, Effect.provide(FetchHttpClient.layer))
+})
 
 if (import.meta.main) {
-  const withNode = await Effect.runPromise(connect(process.argv.slice(2)))
-  console.log(await Effect.runPromise(withNode((node) => node.acquire({ lock: "b", owner: "bob", lease_ms: 600_000 }))))
+  connect(process.argv.slice(2)).pipe(
+    Effect.flatMap((withNode) => withNode((node) => node.acquire({ lock: "b", owner: "bob", lease_ms: 600_000 }))),
+    Effect.flatMap(Console.log),
+    Effect.provide(NodeHttpClient.layerUndici),
+    NodeRuntime.runMain
+  )
 }

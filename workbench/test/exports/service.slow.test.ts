@@ -18,16 +18,19 @@ const linesOf = (page: string, pattern: RegExp) =>
 
 /** Takes a new lock with each call until its stdin ends, and prints each token, or "unknown". */
 const writer = `
-import { Effect } from "effect"
+import * as NodeHttpClient from "@effect/platform-node/NodeHttpClient"
+import { Effect, ManagedRuntime } from "effect"
 import { connect } from "./raftLockClient.ts"
-const withNode = await Effect.runPromise(connect(process.argv.slice(2)))
+const runtime = ManagedRuntime.make(NodeHttpClient.layerUndici)
+const withNode = await runtime.runPromise(connect(process.argv.slice(2)))
 let isOver = false
 process.stdin.on("end", () => (isOver = true)).resume()
 for (let n = 0; !isOver; n++) {
   const call = withNode((node) => node.acquire({ lock: "w" + n, owner: "writer", lease_ms: 3_600_000 }))
   const outcome = Effect.match(call, { onSuccess: ({ token }) => token, onFailure: (error) => error.definite ? "refused" : "unknown" })
   console.log(await Effect.runPromise(Effect.delay(outcome, 10)))
-}`
+}
+await runtime.dispose()`
 
 const wrongField = `
 import { connect } from "./raftLockClient.ts"
