@@ -127,8 +127,8 @@ const levels = ["trace", "debug", "info", "warn", "error", "fatal", "none"] as c
 const layerStderr = Logger.layer([Tracing.dropWhenStderrIsFull(Logger.withConsoleError(Logger.formatLogFmt))])
 
 /**
- * The log level in an environment. Fails with `CannotRun` if it is unknown. It does not use `Config`, because every node
- * would load that module for this one variable.
+ * The log level in an environment. Fails with `CannotRun` if it is unknown. It does not use `Config`, because every
+ * node would load that module for this one variable.
  */
 const levelIn = (environment: NodeJS.ProcessEnv): Effect.Effect<LogLevel.LogLevel, CannotRun> => {
   const level = levels.find((name) => name === (environment["GLOMERS_LOG"] || "info"))
