@@ -2,11 +2,11 @@
  * The temporary refusals that late messages explain. If a test holds messages between servers back, each late or lost
  * message is a fault that the history does not name. A right node may refuse requests during it, and while it recovers.
  */
-import { Duration } from "effect"
 import { callsWhere } from "../checkers/callsWhere.ts"
 import { isTemporaryRefusal, recoveryNanos, startNanos } from "../checkers/Composite.ts"
 import type { Call, ClientOperation, History } from "../record/History.ts"
 import * as Trace from "../record/Trace.ts"
+import { toNanos } from "../world/time/Timeline.ts"
 import { areDelaysRecorded, shortDelay } from "./areDelaysRecorded.ts"
 import type { TestOptions } from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
@@ -29,7 +29,7 @@ export const candidates = (history: History, options: TestOptions): ReadonlyArra
 /** Returns a function that checks whether a message was late during a call or shortly before. Calls come in order. */
 const lateness = ({ journal, originNanos }: TestRecord, { latency }: TestOptions): ((call: Call) => boolean) => {
   // The test's latency is no fault. But it prolongs the start of a node, which can take many round trips.
-  const dueAt = (sent: number): number => sent + nanosOf(shortDelay) + (sent > startNanos ? nanosOf(latency) : 0)
+  const dueAt = (sent: number): number => sent + toNanos(shortDelay) + (sent > startNanos ? toNanos(latency) : 0)
   const late = Trace.make({ journal: journal.filter(Trace.isBetweenServers), originNanos }).messages.filter(
     ({ received = Infinity, sent }) => received > dueAt(sent)
   )
@@ -41,5 +41,3 @@ const lateness = ({ journal, originNanos }: TestRecord, { latency }: TestOptions
     return invocation.time <= lateUntil + recoveryNanos
   }
 }
-
-const nanosOf = (duration: Duration.Duration): number => Duration.toMillis(duration) * 1e6
