@@ -207,12 +207,16 @@ export const take = Effect.fn("Lease.take")(function* (
    */
   const answering = Effect.fnUntraced(function* <A>(call: Effect.Effect<A, RpcError>): Effect.fn.Return<A, RpcError> {
     if (!isHeld() || !isConnected()) {
-      return yield* new TemporarilyUnavailable({ text: `this process may not be ${node} now` })
+      return yield* new TemporarilyUnavailable({
+        text: `the NATS server is away or slow, so ${node} takes no requests`
+      })
     }
     const answer = yield* Effect.exit(call)
     const roundTrip = request((connection) => connection.flush())
     const isKnown = yield* Effect.isSuccess(Effect.timeout(roundTrip, leaseMillis))
-    return yield* isKnown && isHeld() ? answer : new Timeout({ text: `this process may no longer be ${node}` })
+    return yield* isKnown && isHeld()
+      ? answer
+      : new Timeout({ text: `the NATS server is away or slow, so ${node} cannot confirm its answer` })
   })
   return { node, answering, isHeld, isPredecessorGone, observer: rollbacks.observer, lost }
 })

@@ -34,7 +34,10 @@ describe.skipIf(!NatsServer.isInstalled)("the lease of a node", () => {
       const { freeze, kill } = yield* NatsServer.NatsServer
       const { answering } = yield* Lease.take(cluster, nodes, nodes[0])
       const error = yield* Effect.flip(answering(freeze))
-      assert.deepInclude(error, { _tag: "Timeout", text: "this process may no longer be n0" })
+      assert.deepInclude(error, {
+        _tag: "Timeout",
+        text: "the NATS server is away or slow, so n0 cannot confirm its answer"
+      })
       yield* kill
     }).pipe(
       Effect.scoped,

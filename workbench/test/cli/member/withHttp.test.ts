@@ -73,7 +73,7 @@ describe.skipIf(!NatsServer.isInstalled).each(Object.entries(commands))("%s --ht
     onServer(function* () {
       const url = yield* serve(command)
       yield* (yield* NatsServer.NatsServer)[fault]
-      assert.match(yield* post(`${url}/echo`, echo), /^50[34] .*this process may no/)
+      assert.match(yield* post(`${url}/echo`, echo), /^50[34] .*the NATS server is away/)
     })
   )
 })
