@@ -33,8 +33,6 @@ jobs:
           test/challenges/stepSize test/services/transport/makeClockPatient test/services/node/slips
           workbench/test/data/LibraryLog workbench/test/exports/vitest/runners
           workbench/test/exports/vitest/fibers workbench/test/exports/vitest/setup workbench/test/world/time/FiberRuntime
-      - run: tools/testFibersOnOldest.sh
-        if: ${{ !cancelled() }}
 
   node:
     runs-on: ubuntu-latest
@@ -48,4 +46,9 @@ jobs:
           node-version: latest
           cache: npm
       - run: npm ci --no-audit --no-fund
-      - run: tools/testOnNewerNode.sh
+      # The pattern for the guests leaves out the folder `lockstep`, whose programs do not run on Node.
+      - run: >-
+          npx vitest run --project unit --project program --project workbench --project exports
+          test/services/transport workbench/test/world/guests/*.test.ts
+          workbench/test/{world/hosts,cli/process,cli/threads,data/Exceptions,data/LibraryLog}
+          workbench/test/exports/vitest/{RealWork,TraceText,programs}

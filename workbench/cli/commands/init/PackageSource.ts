@@ -32,7 +32,10 @@ export const of = Effect.fn("PackageSource.of")(function* (
     fillIn: (template) =>
       template
         .replace(/(?<="glomers": ).*/, () => JSON.stringify(source))
-        .replace(/(?<="node": true)/, () => `,\n    ${JSON.stringify(approved)}: true`)
+        .replace(
+          /(?<="devDependencies": \{[^}]*\})/,
+          () => `,\n  "allowScripts": { ${JSON.stringify(approved)}: true }`
+        )
   }
 })
 
