@@ -13,12 +13,12 @@
  * )
  * ```
  */
-import { Cause, Clock, type Context, Effect, Fiber, Latch, Layer, MutableRef, Ref, Schema, type Scope } from "effect"
+import { Cause, Clock, type Context, Effect, Fiber, Latch, Layer, MutableRef, Ref, type Scope } from "effect"
 import { type Body, bodyOf } from "../../protocol/Message.ts"
 import { NodeId } from "../../protocol/NodeId.ts"
 import { encoder } from "../../protocol/Payload.ts"
 import type { AnyRpc, Reply, Request } from "../../protocol/Rpc.ts"
-import { RpcError } from "../../protocol/RpcError.ts"
+import type { RpcError } from "../../protocol/RpcError.ts"
 import type { Node } from "../Node.ts"
 import { replyOf } from "../node/ConnectedNode.ts"
 import * as NodeProgram from "../node/NodeProgram.ts"
@@ -115,7 +115,7 @@ export interface Options {
   readonly onFailure?: (cause: Cause.Cause<unknown>) => Effect.Effect<void>
 }
 
-/** Runs a node and initialises it. Dies if it cannot start. */
+/** Runs a node and initialises it. Dies with the error of its layer if it cannot start. */
 export const start = Effect.fnUntraced(function* <E>(
   layer: NodeProgram.NodeLayer<E>,
   options?: Options
@@ -155,17 +155,14 @@ const launchFirst = Effect.fnUntraced(function* <E>(
 
 const isStore = (name: string): boolean => /^((lin|seq|lww)-kv|lin-tso)$/.test(name)
 
-/** A refusal of `init` has only the first line of an error that is no `RpcError`, so that error becomes its cause. */
+/** A refusal of `init` has only the first line of an error, so the test dies with the layer's own error if it has one. */
 const initialised = Effect.fnUntraced(function* <E>({ failure, node }: Launched<E>): Effect.fn.Return<Restartable<E>> {
   const reply = yield* node.init
   if (reply.type !== "error") {
     return node
   }
-  const refusal = errorOf(reply)
   const cause = yield* Ref.get(failure)
-  const [value] = Cause.prettyErrors(cause)
-  const isCut = value !== undefined && !Schema.is(RpcError)(Cause.squash(cause))
-  return yield* Effect.die(isCut ? Object.defineProperty(refusal, "cause", { value, configurable: true }) : refusal)
+  return yield* Effect.die(Cause.hasFails(cause) || Cause.hasDies(cause) ? Cause.squash(cause) : errorOf(reply))
 })
 
 /** Runs one incarnation of a node. */

@@ -194,6 +194,14 @@ it.effect("a restart keeps the default stores and the synced records, and loses 
 
 const loadSettings = () => [][0].length
 
+it.effect("fails with the very exception of a layer that cannot start, so that Vitest shows its line", () =>
+  Effect.gen(function* () {
+    const start = TestNode.start(Layer.effectDiscard(Effect.sync(loadSettings)))
+    const defect = yield* Effect.catchDefect(start, Effect.succeed)
+    assert.match(Object(defect).stack, /^TypeError: .*\n +at .*loadSettings .*TestNode\.test\.ts:\d+/)
+  })
+)
+
 it.effect("shows the whole error of a layer that cannot start, and leaves an RpcError as it is", () =>
   Effect.gen(function* () {
     const unset = TestNode.start(Layer.effectDiscard(Config.String("SHOP_NAME")))
