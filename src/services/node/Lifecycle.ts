@@ -41,6 +41,11 @@ export const ShutdownGrace = Context.Reference<Duration.Duration>("glomers/servi
   defaultValue: () => Duration.millis(50)
 })
 
+/** How long a stopping node then waits for the clean-ups of its interrupted handlers. By default `ShutdownGrace`. */
+export const CleanUpGrace = Context.Reference<Effect.Effect<Duration.Duration>>("glomers/services/node/CleanUpGrace", {
+  defaultValue: () => ShutdownGrace
+})
+
 /** How long a node whose start has failed goes on refusing requests with the reason. Only a process waits for this. */
 export const RefusalTime = Context.Reference<Duration.Duration>("glomers/services/node/RefusalTime", {
   defaultValue: () => Duration.zero

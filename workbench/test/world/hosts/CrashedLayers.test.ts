@@ -1,10 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, Layer, Schedule, Schema } from "effect"
+import { Clock, Effect, Layer, Option, Schedule, Schema } from "effect"
 import { setTimeout } from "node:timers/promises"
-import { Node, Storage, Timers } from "../../../../src/index.ts"
+import { Durability, Folded, Node, Storage, Timers } from "../../../../src/index.ts"
 import { Echo } from "../../../../src/protocol.ts"
 import { cases, holding } from "../../../../test/support/services/holding.ts"
 import { echo } from "../../../../test/support/services/testChallenges.ts"
+import * as LibraryLog from "../../../data/LibraryLog.ts"
 import * as RealWork from "../../../exports/vitest/RealWork.ts"
 import * as Simulation from "../../../run/Simulation.ts"
 
@@ -179,5 +180,42 @@ it.live.each([
       yield* Effect.andThen(node.crash, Effect.sleep(pause))
     })
     assert.deepStrictEqual(freed, ["n0"])
+  })
+)
+
+/** A node whose handler holds a lease for ten seconds. Its fold on the disk records how the lease is taken and freed. */
+const leasing = Echo.toLayer(
+  Effect.gen(function* () {
+    const notes = yield* Folded.local("leases", {
+      initial: [],
+      item: Schema.String,
+      apply: (all, one) => [...all, one]
+    })
+    const note = (text) => notes.modify(() => [undefined, Option.some(text)])
+    const hold = Effect.acquireUseRelease(
+      note("taken"),
+      () => Effect.sleep("10 seconds"),
+      () => Effect.orDie(note("freed"))
+    )
+    return { echo: ({ echo }) => Effect.map(echo === "hold" ? hold : notes.get, (all) => ({ echo: all ?? null })) }
+  })
+).pipe(Layer.provide(Layer.succeed(Durability, "synced")))
+
+it.live.each([
+  { end: "stop", pause: 0, kept: ["taken", "freed"] },
+  { end: "stop", pause: 1000, kept: ["taken", "freed"] },
+  { end: "crash", pause: 0, kept: ["taken"] }
+])("after a $end and $pause ms, a successor finds $kept, and no clean-up has died", ({ end, kept, pause }) =>
+  Effect.gen(function* () {
+    for (let seed = 0; seed < 20; seed++) {
+      const options = { size: 1, seed: `${seed}`, fibers: seed === 0 ? "fifo" : "random" }
+      yield* simulate(leasing, options, function* ({ nodes: [node] }) {
+        yield* Effect.forkChild(node.call(Echo.echo, { echo: "hold" }))
+        yield* Effect.all([Effect.sleep(1000), node[end], pause > 0 ? Effect.sleep(pause) : Effect.void, node.restart])
+        yield* Effect.sleep("1 minute")
+        assert.deepStrictEqual(LibraryLog.remarks({ n0: yield* node.log }), [])
+        assert.deepStrictEqual(yield* node.call(Echo.echo, { echo: 1 }), { echo: kept })
+      })
+    }
   })
 )
