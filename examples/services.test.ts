@@ -28,6 +28,14 @@ const layerWith = (alive: typeof watchPeers) =>
 
 const layer = layerWith(Effect.succeed(Effect.succeed([])))
 
+it.effect("a node answers the ping of a peer, and refuses that of a client", () =>
+  Effect.gen(function* () {
+    const node = yield* TestNode.start(layer, { nodeIds: ["n1", "n2"], strict: true })
+    assert.include(yield* node.request("n2", "n1", { type: "ping" }), { from: "n1" })
+    assert.strictEqual((yield* Effect.flip(node.call(Ping, {})))._tag, "NotSupported")
+  })
+)
+
 it.effect("a call to a silent peer times out when its schedule ends", () =>
   Effect.gen(function* () {
     const node = yield* TestNode.start(layer, { nodeIds: ["n1", "n2"], strict: true })

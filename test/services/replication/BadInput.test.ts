@@ -51,7 +51,7 @@ describe("Replication, given bad input", () => {
         assert.deepStrictEqual(replication.version, none)
         assert.lengthOf(node.sent, before)
         assert.lengthOf(warnings(), 1)
-        assert.include(warnings()[0]!, "another cluster")
+        assert.include(warnings()[0]!, /^n[01]$/.test(src) ? "another cluster" : "only the nodes of the cluster may")
       })
     )
   }
