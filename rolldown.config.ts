@@ -59,7 +59,7 @@ const native: Plugin = {
 
 const licences = Licences.make()
 
-const target = { target: "node20" } as const
+const target = { target: "node26" } as const
 
 /**
  * Builds the code of a node separately from the other commands. In a single build they would share chunks of Effect, and a
@@ -91,8 +91,7 @@ const licenceFile: Plugin = {
   }
 }
 
-// Maelstrom starts a single file, which also runs on Node 20 and without node_modules. Code that a node does not need is in
-// chunks beside it.
+// Maelstrom starts a single file, which runs without node_modules. Code that a node does not need is in chunks beside it.
 export default defineConfig({
   input: { glomers: "workbench/cli/main.ts" },
   platform: "node",

@@ -1,10 +1,9 @@
 /**
- * Bugs in Effect's cluster that `it.runners` finds in 4.1.0. The first and the last are in 4.2.1 as well. Each program
- * fails with some of the seeds 1 to 10, and passes once Effect has fixed its bug.
+ * Bugs in the cluster of Effect 4.2.3 that `it.runners` finds. Each program fails with some of the seeds 1 to 10, and
+ * passes once Effect has fixed its bug.
  */
-import { Effect, Layer, Number, Ref, Schema } from "effect"
-import { ClusterWorkflowEngine, Singleton } from "effect/cluster"
-import { Activity, Workflow } from "effect/workflow"
+import { Effect, Layer, Number, Ref } from "effect"
+import { Singleton } from "effect/cluster"
 import { assert, type DataCentre } from "glomers/vitest"
 import * as account from "./account.ts"
 
@@ -23,25 +22,6 @@ export const lostMessage = {
       yield* Effect.forEach(deposits, deposit, { concurrency: "unbounded" })
       yield* Effect.sleep("1 minute")
       assert.deepStrictEqual(database.query("SELECT count(*) AS stored FROM deposits"), [{ stored: deposits.length }])
-    })
-}
-
-const Order = Workflow.make("Order", { payload: { id: Schema.String }, idempotencyKey: ({ id }) => id })
-
-/**
- * A runner that cannot reach the database for ten seconds stores its activities, and thus their workflows, as
- * suspended. Nothing resumes them.
- */
-export const stuckWorkflow = {
-  layer: Order.toLayer(() => Activity.make({ name: "Charge", execute: Effect.sleep("2 seconds") })).pipe(
-    Layer.provideMerge(ClusterWorkflowEngine.layer)
-  ),
-  program: ({ chaos, inputs }: DataCentre<2>) =>
-    Effect.gen(function* () {
-      yield* Effect.forkScoped(chaos({ seconds: 60, kinds: ["partition"] }))
-      yield* Effect.forEach(inputs(20), (n) => Effect.delay(Order.execute({ id: `${n}` }), n * 3000), {
-        concurrency: "unbounded"
-      })
     })
 }
 

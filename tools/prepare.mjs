@@ -18,6 +18,7 @@ if (isClone && !existsSync("dist")) {
   }
 }
 if (!isClone && !existsSync("lib")) {
+  await import("../workbench/cli/process/requireNode.mjs")
   if (!existsSync("node_modules")) {
     run("npm ci --no-global")
   }

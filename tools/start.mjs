@@ -3,6 +3,7 @@
  * previous `npm start`. A file lists those runs, so no other run is ever deleted. They have a folder of their own, so
  * that a test which the user starts meanwhile does not get on that list.
  */
+import "../workbench/cli/process/requireNode.mjs"
 import { spawnSync } from "node:child_process"
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs"
 import { resolve } from "node:path"

@@ -70,7 +70,7 @@ export const faultOf = (value: unknown, levels: number): Fault | false | undefin
 const issueOf = (value: unknown): string => {
   if (typeof value === "number" && !Number.isNaN(value)) {
     // `parseJson` returns an infinite number for one that it cannot represent, such as `1e400`.
-    return "Expected finite numbers within the range of a double, and before Node 21 within its precision"
+    return "Expected finite numbers within the range of a double"
   }
   const kind = typeof value === "object" ? `an instance of ${value?.constructor?.name}` : `a ${typeof value}`
   return `Expected JSON, got ${value === undefined || Number.isNaN(value) ? value : kind}`
@@ -133,7 +133,7 @@ export interface RawNumber {
 }
 
 /** Whether a value is a {@link RawNumber}, and not just an ordinary object with a field called `rawJSON`. */
-export const isRawNumber = (value: unknown): value is RawNumber => json.isRawJSON?.(value) ?? false
+export const isRawNumber = (value: unknown): value is RawNumber => JSON.isRawJSON(value)
 
 /**
  * `JSON.parse` that rounds no integer and confuses no names, so two different values never become equal. Throws a
@@ -141,37 +141,16 @@ export const isRawNumber = (value: unknown): value is RawNumber => json.isRawJSO
  *
  * An integer of more than 53 bits stays a plain number if that number prints with the same digits, as 10^16 does. Any
  * other becomes raw JSON (https://github.com/tc39/proposal-json-parse-with-source), which `JSON.stringify` writes back
- * unchanged. Node 20 has no raw JSON, so there the integer becomes infinite, which every schema of a value rejects.
+ * unchanged.
  */
-export const parseJson = (text: string): unknown => {
+export const parseJson = (text: string): unknown =>
   // A reviver makes parsing several times slower, and hardly any text contains an integer that would be rounded.
-  if (!mayContainLongInteger.test(text)) {
-    return JsonParser.parse(text)
-  }
-  const { rawJSON } = json
-  return rawJSON === undefined
-    ? JsonParser.parse(withoutRoundedIntegers(text))
-    : JsonParser.parse(text, (_key, value, { source = "" }) =>
-        typeof value === "number" && !Number.isSafeInteger(value) && isRounded(source) ? rawJSON(source) : value
-      )
-}
+  JsonParser.parse(text, mayContainLongInteger.test(text) ? keepLongInteger : undefined)
+
+const keepLongInteger: JsonParser.Reviver = (_key, value, { source = "" }) =>
+  typeof value === "number" && !Number.isSafeInteger(value) && isRounded(source) ? JSON.rawJSON(source) : value
 
 /** Matches 16 digits in a row. It repeats `\d`, because V8 takes five times as long with a quantifier. */
 const mayContainLongInteger = new RegExp("\\d".repeat(16))
 
 const isRounded = (source: string): boolean => /^-?\d+$/.test(source) && String(Number(source)) !== source
-
-/** Replaces each integer in a JSON text that a double would round by `1e999`, which is parsed as infinity. */
-const withoutRoundedIntegers = (text: string): string => {
-  let isInString = false
-  return text.replaceAll(/\\.|"|(?<![\d.eE+-])-?[1-9]\d{15,}(?![\d.eE])/g, (token) => {
-    isInString = isInString !== (token === '"')
-    return !isInString && isRounded(token) ? "1e999" : token
-  })
-}
-
-/** `JSON` with the additions of Node 21, which TypeScript does not declare yet. */
-const json = JSON as unknown as {
-  readonly rawJSON?: (text: string) => RawNumber
-  readonly isRawJSON?: (value: unknown) => boolean
-}

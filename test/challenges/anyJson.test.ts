@@ -8,7 +8,6 @@ import { canonicalText, parseJson, Value } from "../../src/protocol/Json.ts"
 import { maxValueDepth } from "../../src/protocol/Limits.ts"
 import type { Body } from "../../src/protocol/Message.ts"
 import { anyJson } from "../support/protocol/anyJson.ts"
-import { withoutRawJson } from "../support/protocol/withoutRawJson.ts"
 import { isError } from "../support/services/replies.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
 
@@ -95,8 +94,6 @@ const isValue = Schema.is(Value)
 
 const canonical = (value: unknown) => canonicalText(value as Schema.Json)
 
-const versions = { "Node 26": ((effect) => effect) as typeof withoutRawJson, "Node 20": withoutRawJson }
-
 describe.each(challenges.filter(({ workload }) => !withoutValues.has(workload)))(
   "the default of challenge $id",
   (challenge) => {
@@ -132,10 +129,8 @@ describe.each(challenges.filter(({ workload }) => !withoutValues.has(workload)))
       yield* Effect.forEach(cluster.nodeIds, readsAllAt)
     })
 
-    for (const [version, on] of Object.entries(versions)) {
-      it.effect(`keeps any JSON through its nodes and a restart, or refuses it on arrival, on ${version}`, () =>
-        on(Effect.flatMap(texts, journey))
-      )
-    }
+    it.effect("keeps any JSON through its nodes and a restart, or refuses it on arrival", () =>
+      Effect.flatMap(texts, journey)
+    )
   }
 )

@@ -4,8 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 const run = (input: string, ...args: ReadonlyArray<string>) =>
   spawnSync(process.execPath, ["src/challenges/main.ts", ...args], { input, encoding: "utf8" })
 
-// Older versions of Node cannot run TypeScript.
-describe.skipIf(!process.features.typescript)("src/challenges/main.ts", () => {
+describe("src/challenges/main.ts", () => {
   it("runs a solution on stdin and stdout", () => {
     const init = { type: "init", msg_id: 1, node_id: "n1", node_ids: ["n1"] }
     const { status, stdout } = run(`${JSON.stringify({ src: "c1", dest: "n1", body: init })}\n`, "3c", "simple")

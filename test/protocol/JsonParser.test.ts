@@ -4,7 +4,6 @@ import { parseJson } from "../../src/protocol/Json.ts"
 import { maxJsonDepth } from "../../src/protocol/Limits.ts"
 import { anyJson } from "../support/protocol/anyJson.ts"
 import { confusableTexts } from "../support/protocol/confusableTexts.ts"
-import { withoutRawJson } from "../support/protocol/withoutRawJson.ts"
 
 const roundTrip = (text: string) => JSON.stringify(parseJson(text))
 
@@ -17,13 +16,6 @@ describe("a field name with an escape", () => {
     const texts = confusableTexts(beside, value)
     assert.deepStrictEqual(texts.map(roundTrip), texts)
   })
-
-  it.effect("is parsed as it was written without raw JSON, as on Node 20", () =>
-    Effect.sync(() => {
-      const texts = confusableTexts("Node 20", '"12345678901234567"')
-      assert.deepStrictEqual(texts.map(roundTrip), texts)
-    }).pipe(withoutRawJson)
-  )
 
   it.effect.prop("changes no value beside it", [anyJson], ([value]) =>
     Effect.sync(() => {

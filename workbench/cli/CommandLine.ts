@@ -27,7 +27,6 @@ import { play } from "./commands/play/command.ts"
 import { type Arguments, parsable } from "../plan/test-flags/Arguments.ts"
 import { asItIs } from "./process/runMain.ts"
 import { warnIfStale } from "./process/warnIfStale.ts"
-import * as WorkbenchHost from "./process/WorkbenchHost.ts"
 import { version } from "../plan/Version.ts"
 import { replay } from "./commands/replay/command.ts"
 import { serve } from "./commands/serve/command.ts"
@@ -55,10 +54,6 @@ const runs = <Name extends string, Input, E, R>(
     Effect.flatMap(Effect.promise(load), (run) => Effect.asVoid(run(input)))
   ).pipe(Command.provideEffectDiscard(warnIfStale))
 
-/** Like `runs`, for a command that uses the workbench, and so needs a recent Node. */
-const tests = <Name extends string, Input, E, R>(...command: Parameters<typeof runs<Name, Input, E, R>>) =>
-  runs(...command).pipe(Command.provideEffectDiscard(WorkbenchHost.require))
-
 const glomers = Command.make("glomers").pipe(
   Command.withDescription(
     "Solutions to the Gossip Glomers challenges in TypeScript and Effect, and a workbench that tests\n" +
@@ -78,25 +73,25 @@ const glomers = Command.make("glomers").pipe(
     {
       group: "Test",
       commands: [
-        tests(test, async () => (await import("./commands/test/testCluster.ts")).testHereOrOnCluster),
-        tests(play, async () => (await import("./commands/play/playCluster.ts")).playCluster),
-        tests(compare, async () => (await import("./commands/compare/compareStrategies.ts")).compareStrategies),
-        tests(grade, async () => (await import("./commands/grade/gradePrograms.ts")).gradePrograms),
-        tests(explore, async () => (await import("./commands/explore/exploreChallenge.ts")).exploreChallenge),
-        tests(sweep, async () => (await import("./commands/sweep/runSweep.ts")).runSweep),
-        tests(maelstrom, async () => (await import("./commands/maelstrom/runMaelstrom.ts")).runMaelstrom),
+        runs(test, async () => (await import("./commands/test/testCluster.ts")).testHereOrOnCluster),
+        runs(play, async () => (await import("./commands/play/playCluster.ts")).playCluster),
+        runs(compare, async () => (await import("./commands/compare/compareStrategies.ts")).compareStrategies),
+        runs(grade, async () => (await import("./commands/grade/gradePrograms.ts")).gradePrograms),
+        runs(explore, async () => (await import("./commands/explore/exploreChallenge.ts")).exploreChallenge),
+        runs(sweep, async () => (await import("./commands/sweep/runSweep.ts")).runSweep),
+        runs(maelstrom, async () => (await import("./commands/maelstrom/runMaelstrom.ts")).runMaelstrom),
         node
       ]
     },
     {
       group: "Inspect a run",
       commands: [
-        tests(open, async () => (await import("./commands/open/openReport.ts")).openReport),
-        tests(serve, async () => (await import("./commands/serve/serveStore.ts")).serveStore),
-        tests(replay, async () => (await import("./testing/replayRun.ts")).replayRun),
-        tests(check, async () => (await import("./commands/check/checkHistory.ts")).checkHistory),
-        tests(shrink, async () => (await import("./commands/shrink/shrinkRun.ts")).shrinkRun),
-        tests(pinpoint, async () => (await import("./commands/pinpoint/pinpointRun.ts")).pinpointRun)
+        runs(open, async () => (await import("./commands/open/openReport.ts")).openReport),
+        runs(serve, async () => (await import("./commands/serve/serveStore.ts")).serveStore),
+        runs(replay, async () => (await import("./testing/replayRun.ts")).replayRun),
+        runs(check, async () => (await import("./commands/check/checkHistory.ts")).checkHistory),
+        runs(shrink, async () => (await import("./commands/shrink/shrinkRun.ts")).shrinkRun),
+        runs(pinpoint, async () => (await import("./commands/pinpoint/pinpointRun.ts")).pinpointRun)
       ]
     },
     {
@@ -109,7 +104,7 @@ const glomers = Command.make("glomers").pipe(
         runs(call, async () => (await import("./commands/call/callNode.ts")).callNode),
         runs(bridge, async () => (await import("./commands/bridge/bridgeProgram.ts")).bridgeProgram),
         services,
-        tests(worker, async () => (await import("./commands/worker/runWorker.ts")).runWorker)
+        runs(worker, async () => (await import("./commands/worker/runWorker.ts")).runWorker)
       ]
     },
     runs(thread, async () => (await import("./commands/thread/runThread.ts")).runThread)

@@ -9,16 +9,10 @@ import { Effect, Stdio } from "effect"
 import { parentPort, workerData } from "node:worker_threads"
 import * as CommandLine from "./CommandLine.ts"
 import { runMain } from "./process/runMain.ts"
-import * as WorkbenchHost from "./process/WorkbenchHost.ts"
 
 // A thread receives no signals, so a command that continues on one is interrupted by a message, see `ThreadPool.ts`.
 if (workerData?.cleansUp === true) {
   parentPort?.once("message", () => process.emit("SIGINT"))
 }
 
-Stdio.Stdio.use(({ args }) => args).pipe(
-  Effect.flatMap(CommandLine.run),
-  Effect.provideService(WorkbenchHost.IsMain, true),
-  Effect.provide(NodeServices.layer),
-  runMain
-)
+Stdio.Stdio.use(({ args }) => args).pipe(Effect.flatMap(CommandLine.run), Effect.provide(NodeServices.layer), runMain)

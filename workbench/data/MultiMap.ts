@@ -3,7 +3,7 @@
 /**
  * Returns the value of a key, or creates and stores a value. Values must not be `undefined`.
  *
- * This is `Map.prototype.getOrInsertComputed`, which older browsers and older versions of Node lack.
+ * `Map.prototype.getOrInsertComputed` does the same, but takes almost twice as long.
  */
 export const getOrInsert = <Key, Value>(map: Map<Key, Value>, key: Key, make: () => NoInfer<Value>): Value => {
   const known = map.get(key)

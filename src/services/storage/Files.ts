@@ -40,7 +40,7 @@ export const describe = ({ message, reason }: PlatformError.PlatformError): stri
  */
 export const describeErrno = (error: unknown): string | undefined => {
   const number = Predicate.hasProperty(error, "errno") && Predicate.isNumber(error.errno) ? error.errno : 0
-  const known = globalThis.process?.getBuiltinModule?.("node:util").getSystemErrorMap().get(number)
+  const known = globalThis.process?.getBuiltinModule("node:util").getSystemErrorMap().get(number)
   const [, code, text] = /^([A-Z][A-Z\d]+): (.+?), \w+/.exec(error instanceof Error ? error.message : "") ?? []
   const [name, meaning] = known ?? [code, text]
   return meaning === undefined ? undefined : `${meaning} (${name})`

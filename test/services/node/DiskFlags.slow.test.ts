@@ -92,17 +92,14 @@ layer(NodeFileSystem.layer)("a node that is its own program", (it) => {
     })
   )
 
-  // Older versions of Node cannot run TypeScript.
-  it.effect.skipIf(!process.features.typescript)(
-    "keeps its data after kill -9, and names the remedy without a disk",
-    () =>
-      Effect.gen(function* () {
-        const flags = ["--data-dir", yield* temporary]
-        assert.include(yield* askProcess({ type: "write", key: 1, value: 7 }, flags), { type: "write_ok" })
-        assert.include(yield* askProcess({ type: "read", key: 1 }, flags), { value: 7 })
-        const { text } = yield* askProcess({ type: "read", key: 1 }, ["--durability", "synced"])
-        assert.include(text, "no disk to store anything on: start it with --data-dir")
-      })
+  it.effect("keeps its data after kill -9, and names the remedy without a disk", () =>
+    Effect.gen(function* () {
+      const flags = ["--data-dir", yield* temporary]
+      assert.include(yield* askProcess({ type: "write", key: 1, value: 7 }, flags), { type: "write_ok" })
+      assert.include(yield* askProcess({ type: "read", key: 1 }, flags), { value: 7 })
+      const { text } = yield* askProcess({ type: "read", key: 1 }, ["--durability", "synced"])
+      assert.include(text, "no disk to store anything on: start it with --data-dir")
+    })
   )
 })
 

@@ -9,8 +9,7 @@ const programOf = (kind) => `
   import { holding } from "./test/support/services/holding.ts"
   NodeRuntime.runMain(holding(${JSON.stringify(kind)}, (note) => console.error(note)))`
 
-// Older versions of Node cannot run TypeScript.
-it.skipIf(!process.features.typescript).for([
+it.for([
   { signal: "SIGTERM", holder: "layer", release: "an update" },
   { signal: "SIGINT", holder: "timer", release: "a call to a peer" },
   { signal: "SIGTERM", holder: "handler", release: "an endless retry" }

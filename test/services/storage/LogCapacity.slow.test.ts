@@ -15,17 +15,12 @@ const fill = (kind: string, shape: string, times: number, directory: string) => 
 }
 
 layer(NodeFileSystem.layer)("a real log", (it) => {
-  // Older versions of Node cannot run TypeScript.
-  it.effect.each(
-    process.features.typescript
-      ? [
-          { kind: "count", shape: "wide" },
-          { kind: "list", shape: "objects" },
-          { kind: "gossip", shape: "tuples" },
-          { kind: "raft", shape: "ascii" }
-        ]
-      : []
-  )("of $kind with records of $shape is full before its node's heap could not read it back", ({ kind, shape }) =>
+  it.effect.each([
+    { kind: "count", shape: "wide" },
+    { kind: "list", shape: "objects" },
+    { kind: "gossip", shape: "tuples" },
+    { kind: "raft", shape: "ascii" }
+  ])("of $kind with records of $shape is full before its node's heap could not read it back", ({ kind, shape }) =>
     Effect.map(temporary, (directory) => {
       const { acknowledged, log } = fill(kind, shape, 10_000, directory)
       assert.include(log, "log.log is full")

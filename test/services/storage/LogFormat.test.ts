@@ -1,5 +1,6 @@
 import { assert, describe, it, vi } from "@effect/vitest"
 import { Arbitrary, Result, Schema } from "effect"
+import { crc32 } from "node:zlib"
 import * as LogFormat from "../../../src/services/storage/LogFormat.ts"
 import { readLog } from "../../support/services/storage/readLog.ts"
 
@@ -171,14 +172,12 @@ describe("LogFormat", () => {
   })
 })
 
-const of = (text: string) => LogFormat.crc32(new TextEncoder().encode(text))
-
-describe("crc32", () => {
-  it("matches the checksum of gzip, PNG and Ethernet", () => {
-    // The check value from the catalogue of CRCs, and that of an empty input.
-    assert.strictEqual(of("123456789"), 0xcbf43926)
-    assert.strictEqual(of(""), 0)
-    assert.strictEqual(of("The quick brown fox jumps over the lazy dog"), 0x414fa339)
+describe("the checksum of a frame", () => {
+  it("is the CRC-32 of gzip, as in the files of every release", () => {
+    for (const records of [[], ["1"], json(["é𝄞", { add: 2 }]), json(["x".repeat(100_000)])]) {
+      const frame = LogFormat.frame(records)
+      assert.strictEqual(Number.parseInt(text(frame.subarray(0, 8)), 16), crc32(frame.subarray(9, -1)))
+    }
   })
 })
 

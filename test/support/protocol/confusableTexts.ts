@@ -1,5 +1,5 @@
 /**
- * JSON texts whose names Node 24.18 confuses when it parses them in turn. `unique` must differ between tests, because
+ * JSON texts whose names Node 26.10 confuses when it parses them in turn. `unique` must differ between tests, because
  * objects that an earlier test has parsed can hide the bug.
  */
 export const confusableTexts = (unique: string, value: string): ReadonlyArray<string> =>

@@ -1,8 +1,6 @@
 /** Which nodes are measured. */
 import { fileURLToPath } from "node:url"
-import { Config, Effect, Option, String } from "effect"
-import { ChildProcess, ChildProcessSpawner } from "effect/process"
-import { systemNode } from "../../testbed/systemNode.ts"
+import { Config, Effect, Option } from "effect"
 
 export interface Subject {
   readonly name: string
@@ -38,23 +36,10 @@ export const storeReaders: ReadonlyArray<Subject> = [
   javaScript("plain JavaScript", "plainStoreReader.mjs")
 ]
 
-/**
- * The echo nodes to measure: ours on this Node and on the system's Node if that differs, a minimal node without any library,
- * and the nodes that were given.
- */
+/** The echo nodes to measure: ours, minimal nodes without any library, and the nodes that were given. */
 export const subjects = Effect.gen(function* () {
-  const spawner = yield* ChildProcessSpawner.ChildProcessSpawner
-  const glomers = (node: string) =>
-    Effect.map(spawner.string(ChildProcess.make(node, ["--version"])), (version): Subject => ({
-      name: `glomers, Node ${String.trim(version)}`,
-      command: node,
-      args: [bundle, "node", "1"]
-    }))
-  const ours = yield* glomers(process.execPath)
-  const theirs = systemNode === undefined ? ours : yield* glomers(systemNode)
   const all: ReadonlyArray<Option.Option<Subject>> = [
-    Option.some(ours),
-    theirs.name === ours.name ? Option.none() : Option.some(theirs),
+    Option.some({ name: `glomers, Node ${process.version}`, command: process.execPath, args: [bundle, "node", "1"] }),
     Option.some(javaScript("plain JavaScript", "plainEcho.mjs")),
     Option.some(javaScript("optimised JavaScript", "optimisedEcho.mjs")),
     Option.map(yield* jsDemoPath, (path) => ({

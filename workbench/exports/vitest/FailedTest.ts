@@ -1,7 +1,6 @@
 /** The output of a failed test: the command that repeats its seed, and the folder in which the run is stored. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Context, Effect, Exit, Hash, Option, Path, Predicate, Result } from "effect"
-import { createRequire } from "node:module"
 import { relative } from "node:path"
 import { inspect } from "node:util"
 import type { RunnerTestCase } from "vitest"
@@ -11,6 +10,7 @@ import type { ClientBinding } from "../../record/History.ts"
 import { runner } from "../../plan/PackageManager.ts"
 import * as RunFolder from "../../stored-runs/RunFolder.ts"
 import { format } from "../../plan/TestReport.ts"
+import { version } from "../../plan/Version.ts"
 import * as FiberOrder from "../../world/time/FiberOrder.ts"
 import { Stuck } from "../../world/time/VirtualTime.ts"
 import type { TestRecord } from "../../run/TestProgram.ts"
@@ -134,9 +134,6 @@ export interface Summary extends Omit<PageData.Summary, "files" | "settings"> {
   /** The content of `results.json`, except for its format and the version of this package. */
   readonly results: object
 }
-
-/** The package's version. Node 20.0 cannot import JSON. */
-const { version }: { readonly version: string } = createRequire(import.meta.url)("../../../package.json")
 
 /** The folder in which tests are stored: `glomers open` looks there for the last run. */
 export const Directory = Context.Reference<string>("glomers/vitest/FailedTest/Directory", {

@@ -44,9 +44,6 @@ export const run = Effect.fnUntraced(function* <A, E, Size extends number, A2, E
   seed: string,
   context: FailedTest.TestContext
 ) {
-  if (process.getBuiltinModule?.("node:sqlite") === undefined) {
-    return yield* Effect.die("it.runners needs the module node:sqlite, which Node 26 has")
-  }
   // Other tests load neither Effect's cluster nor SQLite.
   const Application = yield* Effect.promise(() => import("../effect-cluster/Application.ts"))
   const simulation = (chosen: Application.Case, future?: Future) =>

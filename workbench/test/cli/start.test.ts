@@ -48,7 +48,7 @@ describeProgram("npm start", (it) => {
   it.effect("with the real program leaves only its last runs, and glomers open finds the last of them", () =>
     Effect.gen(function* () {
       const { cwd } = yield* makeClone
-      for (const file of ["package.json", "tools/start.mjs"]) {
+      for (const file of ["package.json", "tools/start.mjs", "workbench/cli/process/requireNode.mjs"]) {
         cpSync(`${root}/${file}`, `${cwd}/${file}`)
       }
       cpSync(dirname((yield* Bundle).executable), `${cwd}/dist`, { recursive: true })

@@ -2,8 +2,7 @@
 /**
  * A stand-in for Maelstrom, with its command line, its log, its exit codes and the results it leaves in `store`. It
  * starts real nodes, initializes them, carries their messages, and has every node answer a few requests of the workload.
- * It judges the answers, but does so at once: rate, latency, time limit and faults are read and left aside. Node 20 runs
- * it alone.
+ * It judges the answers, but does so at once: rate, latency, time limit and faults are read and left aside.
  *
  * The environment makes it misbehave. `FAKE_MAELSTROM` is `invalid`: the workload's checker finds fault; `unknown`: the
  * checker throws; `crash`: the analysis ends with an exception and leaves no results; `garbage`: the results are cut off;

@@ -6,7 +6,7 @@ import { Context, Effect } from "effect"
  * browser.
  */
 export const cpuMillis = (): number => {
-  const usage = globalThis.process?.threadCpuUsage?.()
+  const usage = globalThis.process?.threadCpuUsage()
   return usage === undefined ? performance.now() : (usage.user + usage.system) / 1000 + addedMillis
 }
 

@@ -63,25 +63,25 @@ export const make = Effect.fnUntraced(function* (mode: Mode | undefined, sources
   const order: FiberOrder = {
     shouldYield: (fiber) => {
       if (current?.fiber !== fiber) {
-        current = turns.get(fiber) ?? { fiber, number: 0, limit: Infinity, isFirst: true, isPreempted: false }
+        current = turns.get(fiber) ?? { fiber, number: 0, limit: Infinity, isFirst: true }
         turns.set(fiber, current)
       }
       const turn = current
-      // The rest of a preempted turn gets no number, so the other turns keep theirs when a search removes a switch.
-      const isRest = turn.isPreempted && runtime.resumesLikeNewTurn
-      turn.isPreempted = false
-      if (fiber.currentOpCount === 1 && !isRest) {
+      // A preempted fiber resumes with its count of operations, so the rest of its turn gets no number. The other turns
+      // therefore keep their numbers when a search removes a switch.
+      if (fiber.currentOpCount === 1) {
         turn.isFirst = turn.number === 0
         turn.number = ++count
         turn.limit = chosen === undefined ? draw() : chosen.get(count) || Infinity
       } else if (fiber.currentOpCount >= turn.limit) {
-        turn.isPreempted = !(turn.isFirst && runtime.isPromisedItsTurn())
-        if (turn.isPreempted) {
+        const isPreempted = !(turn.isFirst && runtime.isPromisedItsTurn())
+        if (isPreempted) {
           onSwitch?.([turn.number, turn.limit], fiber, turn.isFirst)
         }
         turn.limit = Infinity
+        return isPreempted
       }
-      return turn.isPreempted
+      return false
     },
     isEventFirst: () => {
       count += 1
@@ -101,5 +101,4 @@ interface Turn {
   number: number
   limit: number
   isFirst: boolean
-  isPreempted: boolean
 }

@@ -1,12 +1,10 @@
 /**
  * What a scheduler can learn about Effect's fibers beyond its documented interface: where a turn begins, and how a
- * fiber was started. Both differ between versions of Effect, so they are observed on small programs, not assumed.
+ * fiber was started. Any release of Effect may change both, so they are observed on small programs, not assumed.
  */
 import { Effect, Function, type Scheduler, Scope } from "effect"
 
 export interface FiberRuntime {
-  /** Whether a preempted fiber resumes with operation 1, like a new turn. It does in Effect 4.1, but not in 4.2. */
-  readonly resumesLikeNewTurn: boolean
   /**
    * Whether Effect promises that the running fiber continues until it suspends, as it does for `startImmediately` and
    * `runFork`. Valid only within `Scheduler.shouldYield`, during the fiber's first turn.
@@ -22,7 +20,7 @@ export const observe: Effect.Effect<FiberRuntime> = Effect.suspend(() => {
   if (tasks !== 2) {
     return unsupported("a fiber does not yield exactly once when its scheduler asks it to")
   }
-  if (counts[0] !== 1 || (beginnings !== 2 && beginnings !== 3)) {
+  if (counts[0] !== 1 || beginnings !== 2) {
     return unsupported("a fiber does not count the operations of each turn from 1")
   }
 
@@ -32,10 +30,7 @@ export const observe: Effect.Effect<FiberRuntime> = Effect.suspend(() => {
   if (!isPromised(stackOf(controls.promised)) || isPromised(stackOf(controls.preemptible))) {
     return unsupported("the stack of a fiber does not show how it was started")
   }
-  return Effect.succeed({
-    resumesLikeNewTurn: beginnings === 3,
-    isPromisedItsTurn: () => isPromised(stackBelow(stackBelow))
-  })
+  return Effect.succeed({ isPromisedItsTurn: () => isPromised(stackBelow(stackBelow)) })
 })
 
 /** The error for an Effect that does not behave as an order of fibers requires. */

@@ -31,7 +31,7 @@ export class HostWork {
       const use = () => {
         this.isPending ||= this.isNoticing
       }
-      const hooks = globalThis.process?.getBuiltinModule?.("node:v8").promiseHooks
+      const hooks = globalThis.process?.getBuiltinModule("node:v8").promiseHooks
       const unhook = hooks?.createHook({ init: use, settled: use }) as Function.LazyArg<void> | undefined
       if (watchers++ === 0) {
         for (const name of methodNames) {

@@ -19,7 +19,7 @@ export type LogName = typeof LogName.Type
  */
 export const Unchecked = Schema.Array(Schema.Any) as unknown as Schema.Codec<ReadonlyArray<Schema.Json>>
 
-/** Whether this node could store a value and send it on. Node 20, for example, cannot read a very long integer. */
+/** Whether this node could store a value and send it on. A number such as `1e400`, for example, is read as infinity. */
 export const isReadable: (value: unknown) => boolean = Schema.is(Json)
 
 /**

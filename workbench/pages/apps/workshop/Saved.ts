@@ -6,6 +6,7 @@
  * only shown, and their first edit makes a draft. A program that is replaced as a whole becomes a draft too.
  */
 import { signal } from "@preact/signals"
+import * as Base64Url from "effect/encoding/Base64Url"
 import type { Entry, Flags, Scenario } from "../../../plan/Scenario.ts"
 import type { Choices } from "../../data/ServerApi.ts"
 import { unpack as unpackText } from "../../views/unpack.ts"
@@ -250,9 +251,7 @@ export const withInterventions = ({ flags, id }: Place, done: ReadonlyArray<stri
 /** Compresses a text for the address, in the format of zlib, whose checksum reveals a damaged link. */
 export const pack = async (text: string): Promise<string> => {
   const stream = new Blob([text]).stream().pipeThrough(new CompressionStream("deflate"))
-  const bytes = new Uint8Array(await new Response(stream).arrayBuffer())
-  const base64 = btoa(Array.from(bytes, (byte) => String.fromCodePoint(byte)).join(""))
-  return base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "")
+  return Base64Url.encode(new Uint8Array(await new Response(stream).arrayBuffer()))
 }
 
 /** Undefined if the text is damaged. Links up to 0.6.0 lack zlib's checksum, and its first byte 0x78. */

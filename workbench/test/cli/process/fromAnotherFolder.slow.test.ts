@@ -1,5 +1,5 @@
-/** Every command by the two routes of the manual's "From another folder", with a real Node 20 first on the PATH. */
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
+/** Every command through the alias of the manual's "From another folder". */
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { dirname, resolve } from "node:path"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
@@ -9,24 +9,17 @@ import { Bundle } from "../../support/cli/Bundle.ts"
 import { fakes } from "../../support/cli/commands/maelstrom/standIn.ts"
 import { temporaryDirectory } from "../../support/cli/Printed.ts"
 import * as Process from "../../support/cli/Process.ts"
-import { install, newProject } from "../../support/exports/Projects.ts"
-import { once } from "../../support/once.ts"
-import { run } from "../../support/Sources.ts"
-
-const node20 = Effect.map(
-  once("node20", (folder) => run(folder, "npm", ...install, "--prefix", folder, "node@20")),
-  (folder) => `${folder}/node_modules/node/bin/node`
-)
+import { newProject } from "../../support/exports/Projects.ts"
 
 const echo = resolve("workbench/test/fixtures/nodes/echo.mjs")
 
 /** Each command line with its exit code, or with the text that it prints once it runs. Later lines use earlier runs. */
-const lines: ReadonlyArray<readonly [line: string, expected: number | RegExp, needsWorkbench?: false]> = [
-  ["learn", 0, false],
-  ["init 1 project --lang js", 0, false],
-  ["list", 0, false],
-  ["doc 1", 0, false],
-  ["node 1", 0, false],
+const lines: ReadonlyArray<readonly [line: string, expected: number | RegExp]> = [
+  ["learn", 0],
+  ["init 1 project --lang js", 0],
+  ["list", 0],
+  ["doc 1", 0],
+  ["node 1", 0],
   ["sweep 1 --seeds 1..2 --time-limit 1", 0],
   [`play -w echo --bin ${echo} --simulated`, 0],
   ["compare 1 --time-limit 1", 0],
@@ -41,30 +34,27 @@ const lines: ReadonlyArray<readonly [line: string, expected: number | RegExp, ne
   ["pinpoint store/latest", 0],
   ["serve --port 0", /shows the runs/],
   ["worker", /level=INFO/],
-  ["cluster up 3a --nodes 1 --cluster own", /n0 is up/, false],
-  ["services --cluster own", /are up/, false],
-  [`bridge 1 --bin node --nodes 1 --cluster bridged -- ${echo}`, /n0 is up/, false],
-  ["call n0 read --cluster own", 0, false],
-  ["cluster remove none", /there is no cluster none/, false]
+  ["cluster up 3a --nodes 1 --cluster own", /n0 is up/],
+  ["services --cluster own", /are up/],
+  [`bridge 1 --bin node --nodes 1 --cluster bridged -- ${echo}`, /n0 is up/],
+  ["call n0 read --cluster own", 0],
+  ["cluster remove none", /there is no cluster none/]
 ]
 
 /** Copies the program into a folder like a clone or an installed package, and returns a function that runs a line. */
-const alias = Effect.fnUntraced(function* (hasNewerNode: boolean) {
-  const [root, cwd, node] = [yield* newProject, yield* temporaryDirectory, yield* node20]
+const alias = Effect.gen(function* () {
+  const [root, cwd] = [yield* newProject, yield* temporaryDirectory]
   cpSync(dirname((yield* Bundle).executable), `${root}/dist`, { recursive: true })
   cpSync(echo, `${root}/dist/site/index.html`)
-  if (hasNewerNode) {
-    symlinkSync(resolve("node_modules"), `${root}/node_modules`)
-  }
   const { url } = yield* NatsServer.NatsServer
   // This program stands in for the browser.
   mkdirSync(`${root}/bin`)
   for (const name of ["xdg-open", "open"]) {
     writeFileSync(`${root}/bin/${name}`, "#!/bin/sh\n", { mode: 0o755 })
   }
-  const env = { PATH: `${dirname(node)}:${root}/bin:${process.env["PATH"]}`, NATS_URL: url, MAELSTROM: fakes }
+  const env = { PATH: `${root}/bin:${process.env["PATH"]}`, NATS_URL: url, MAELSTROM: fakes }
   return (line: string) =>
-    Process.start(line.split(" "), { node, env, cwd }).pipe(
+    Process.start(line.split(" "), { env, cwd }).pipe(
       Effect.provideService(Bundle, { executable: `${root}/dist/glomers.mjs` }),
       Effect.tap((started) => Effect.addFinalizer(() => Effect.andThen(started.signal("SIGTERM"), started.ending))),
       Effect.tap(({ endInput }) => endInput)
@@ -73,7 +63,7 @@ const alias = Effect.fnUntraced(function* (hasNewerNode: boolean) {
 
 const services = Layer.mergeAll(NatsServer.layer(), Bundle.layer, NodeServices.layer)
 
-describe("the program on Node 20", () => {
+describe("the program in another folder", () => {
   it("is tried with every command", () => {
     const commands = readFileSync("workbench/test/cli/surface.txt", "utf8").match(/(?<=^glomers ).+/gm)!
     assert.isEmpty(commands.filter((command) => !lines.some(([line]) => line.startsWith(command))))
@@ -81,7 +71,7 @@ describe("the program on Node 20", () => {
 
   it.live.skipIf(!NatsServer.isInstalled)("runs every command from a clone, through an alias", () =>
     Effect.gen(function* () {
-      const glomers = yield* alias(true)
+      const glomers = yield* alias
       for (const [line, expected] of lines) {
         const { ending, errorOutput, line: firstLine, output } = yield* glomers(line)
         if (typeof expected === "number") {
@@ -94,18 +84,5 @@ describe("the program on Node 20", () => {
         }
       }
     }).pipe(Effect.scoped, Effect.provide(services))
-  )
-
-  it.live.skipIf(!NatsServer.isInstalled)(
-    "names the Node that a command of the workbench needs, if it finds none",
-    () =>
-      Effect.gen(function* () {
-        const glomers = yield* alias(false)
-        for (const [line] of lines.filter(([, , needsWorkbench = true]) => needsWorkbench)) {
-          const { code, stderr } = yield* (yield* glomers(line)).ending
-          assert.match(stderr, /^glomers: the workbench needs Node 26 or later, and this is 20\./, line)
-          assert.strictEqual(code, 2)
-        }
-      }).pipe(Effect.scoped, Effect.provide(services))
   )
 })

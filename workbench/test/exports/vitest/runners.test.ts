@@ -1,12 +1,10 @@
-import { assert, describe, it, vi } from "@effect/vitest"
+import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option } from "effect"
 import { Account, forgetful, layer } from "../../../../examples/account.ts"
 import { lostMessage } from "../../../../examples/effect.ts"
-import * as runners from "../../../exports/vitest/runners.ts"
 import * as Application from "../../../exports/effect-cluster/Application.ts"
 import { parseOrThrow } from "../../../world/faults/Intervention.ts"
 
-const context = { task: { name: "counts", file: { filepath: `${process.cwd()}/test/account.test.ts` } } }
 const options = { runners: 2, timeLimit: "10 minutes", shardingConfig: { shardsPerGroup: 12 } } as const
 
 const hanging = () => Effect.addFinalizer(() => Effect.never)
@@ -151,15 +149,6 @@ describe("it.runners", () => {
       const together = yield* Effect.raceFirst(Effect.all(both, { concurrency: 2 }), bystander)
       assert.strictEqual(Math.random, original)
       assert.deepStrictEqual(together, alone)
-    })
-  )
-
-  it.live("requires a Node with SQLite, and names the versions that have it", () =>
-    Effect.gen(function* () {
-      const spy = vi.spyOn(process, "getBuiltinModule").mockReturnValue(undefined as never)
-      const exit = yield* Effect.exit(runners.run(layer, options, () => Effect.void, "1", context))
-      spy.mockRestore()
-      assert.match(String(exit), /it\.runners needs the module node:sqlite, which Node 26 has/)
     })
   )
 })

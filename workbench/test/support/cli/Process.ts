@@ -18,12 +18,12 @@ export interface Ending {
  */
 export const start = Effect.fnUntraced(function* (
   args: ReadonlyArray<string>,
-  options: { readonly node?: string | undefined; readonly env?: Record<string, string>; readonly cwd?: string } = {}
+  options: { readonly env?: Record<string, string>; readonly cwd?: string } = {}
 ) {
   const { executable } = yield* Bundle
   const child = yield* Effect.acquireRelease(
     Effect.sync(() =>
-      spawn(options.node ?? process.execPath, [executable, ...args], {
+      spawn(process.execPath, [executable, ...args], {
         cwd: options.cwd,
         env: { ...process.env, ...options.env }
       })

@@ -42,7 +42,7 @@ const arrangements: Record<string, (calls: ReadonlyArray<Entries>) => ReadonlyAr
   "the latest first": (calls) => calls.flat().toSorted((left, right) => right.time - left.time),
   "by client, in Unix time": ([write, read, other]) =>
     ([other, write, read].flat() as Entries).map((entry) =>
-      Object.assign({}, entry, { time: Object(JSON).rawJSON(String(17n * 10n ** 17n + BigInt(entry.time))) })
+      Object.assign({}, entry, { time: JSON.rawJSON(String(17n * 10n ** 17n + BigInt(entry.time))) })
     )
 }
 
