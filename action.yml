@@ -18,18 +18,35 @@ inputs:
 runs:
   using: composite
   steps:
-    # This installs the Node 26 that glomers needs. The workflow keeps its own Node.
+    - name: Note the workflow's PATH
+      id: workflow
+      shell: bash
+      run: echo "path=$PATH" >> "$GITHUB_OUTPUT"
+
+    - uses: actions/setup-node@v7
+      with:
+        node-version: 26
+        package-manager-cache: false
+
+    # From the next step on, the workflow and the program under test find their own Node again. The runner moves each
+    # folder in GITHUB_PATH to the front of the PATH, so the folders are written in reverse order.
     # With NODE_ENV=production, npm would leave out the tools that build glomers.
     - name: Build glomers
+      id: build
       shell: bash
       working-directory: ${{ github.action_path }}
+      env:
+        WORKFLOW_PATH: ${{ steps.workflow.outputs.path }}
       run: |
+        node -p 'process.env.WORKFLOW_PATH.split(":").reverse().join("\n")' >> "$GITHUB_PATH"
+        echo "node=$(command -v node)" >> "$GITHUB_OUTPUT"
         [ -e dist ] || npm ci --include=dev --no-audit --no-fund
         [ -e dist ] || npm run build
 
     - name: Test ${{ inputs.challenge }}
       shell: bash
       env:
+        GLOMERS_NODE: ${{ steps.build.outputs.node }}
         GLOMERS: ${{ github.action_path }}/dist/glomers.mjs
         CHALLENGE: ${{ inputs.challenge }}
         BIN: ${{ inputs.bin }}
@@ -42,14 +59,14 @@ runs:
         mkdir -p "$OUT"
         token=$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')
         echo "::stop-commands::$token"
-        "$GLOMERS" test "$CHALLENGE" --bin "$BIN" --out "$OUT" $FLAGS 2>&1 || code=$?
+        "$GLOMERS_NODE" "$GLOMERS" test "$CHALLENGE" --bin "$BIN" --out "$OUT" $FLAGS 2>&1 || code=$?
         printf '\n::%s::\n' "$token"
         find "$OUT" -type l -delete
         exit ${code:-0}
 
     - name: Keep the report
       if: ${{ !cancelled() }}
-      uses: actions/upload-artifact@v6
+      uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.artifact || format('glomers-{0}', inputs.challenge) }}
         path: ${{ runner.temp }}/glomers/${{ inputs.challenge }}

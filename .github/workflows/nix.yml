@@ -24,11 +24,11 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       # This action enables flakes, and fetches nixpkgs with the workflow's token.
-      - uses: cachix/install-nix-action@v31
+      - uses: cachix/install-nix-action@v32
       - run: nix flake check --print-build-logs
       - run: nix run .#challenge-4
         if: ${{ !cancelled() }}

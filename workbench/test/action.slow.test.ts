@@ -2,23 +2,28 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Path, Schema } from "effect"
 import { Yaml } from "effect/encoding"
+import { delimiter, dirname } from "node:path"
 import * as Packed from "./support/exports/Packed.ts"
 import { ending, run } from "./support/Sources.ts"
 
 const Inputs = Schema.Record(Schema.String, Schema.Struct({ default: Schema.optionalKey(Schema.String) }))
 const Step = Schema.Struct({
+  id: Schema.optionalKey(Schema.String),
   run: Schema.optionalKey(Schema.String),
   uses: Schema.optionalKey(Schema.String),
   "working-directory": Schema.optionalKey(Schema.String),
   env: Schema.optionalKey(Schema.Record(Schema.String, Schema.String)),
-  with: Schema.optionalKey(Schema.Record(Schema.String, Schema.String))
+  with: Schema.optionalKey(Schema.Record(Schema.String, Schema.Unknown))
 })
 const Action = Schema.Struct({ inputs: Inputs, runs: Schema.Struct({ steps: Schema.Array(Step) }) })
 
 /** Steps inherit the variables of the workflow that calls the action. */
 const ofCaller = { NODE_ENV: "production" }
 
-/** Runs the steps of `action.yml` that are scripts, as a workflow does; others are actions of their own. */
+/**
+ * Runs the scripts of `action.yml` as a workflow does, whose own Node is a script in the folder `own`. For `setup-node`
+ * it adds the Node of this test. Returns the last script's result, and the PATH before and after the action.
+ */
 const runAction = Effect.fnUntraced(function* (
   folders: { readonly action: string; readonly temp: string; readonly workspace: string },
   given: { readonly [input: string]: string }
@@ -34,30 +39,42 @@ const runAction = Effect.fnUntraced(function* (
   ])
   const evaluated = (text: string) => text.replaceAll(/\$\{\{ (\S+) \}\}/g, (all, name) => values.get(name) ?? all)
 
+  const own = `${folders.temp}/own`
+  yield* fileSystem.makeDirectory(own, { recursive: true })
+  yield* fileSystem.writeFileString(`${own}/node`, ownNode, { mode: 0o755 })
+  const before = [...new Set([own, ...process.env["PATH"]!.split(delimiter)])]
+  let path = before
+  const addToPath = (folder: string) => void (path = [...new Set([folder, ...path])])
+
   let last = { code: 0, output: "" }
-  for (const { env = {}, "working-directory": cwd = folders.workspace, run: script } of runs.steps) {
-    if (script !== undefined && last.code === 0) {
+  for (const { env = {}, id, "working-directory": cwd = folders.workspace, run: script, uses } of runs.steps) {
+    if (uses?.startsWith("actions/setup-node@")) {
+      addToPath(dirname(process.execPath))
+    } else if (script !== undefined && last.code === 0) {
+      const [GITHUB_OUTPUT, GITHUB_PATH] = yield* Effect.replicateEffect(fileSystem.makeTempFileScoped(), 2)
       const variables = Object.fromEntries(Object.entries(env).map(([name, value]) => [name, evaluated(value)]))
-      last = yield* ending(
-        { ...ofCaller, ...variables },
-        evaluated(cwd),
-        "bash",
-        "--noprofile",
-        "--norc",
-        "-eo",
-        "pipefail",
-        "-c",
-        script
-      )
+      const all = { ...ofCaller, ...variables, GITHUB_OUTPUT, GITHUB_PATH, PATH: path.join(delimiter) }
+      last = yield* ending(all, evaluated(cwd), "bash", "--noprofile", "--norc", "-eo", "pipefail", "-c", script)
+      for (const [, name, value] of (yield* fileSystem.readFileString(GITHUB_OUTPUT)).matchAll(/^(\w+)=(.*)/gm)) {
+        values.set(`steps.${id}.outputs.${name}`, value!)
+      }
+      for (const folder of (yield* fileSystem.readFileString(GITHUB_PATH)).match(/.+/g) ?? []) {
+        addToPath(folder)
+      }
     }
   }
   const report = runs.steps.find(({ uses }) => uses?.startsWith("actions/upload-artifact@"))?.with?.["path"] ?? ""
-  return { ...last, report: evaluated(report) }
+  return { ...last, report: evaluated(String(report)), before, after: path }
 })
+
+/** The Node of a workflow. The programs that it runs can tell, and glomers refuses it. */
+const ownNode = `#!/bin/sh
+exec "${process.execPath}" --import "data:text/javascript,Object.defineProperty(process.versions,'node',{value:'22.0.0'})" "$@"
+`
 
 layer(NodeServices.layer, { excludeTestServices: true })("the action", (it) => {
   it.effect(
-    "tests a program, fails if the run is invalid, and keeps a report either way",
+    "tests a program on the workflow's own Node, fails if the run is invalid, and keeps a report either way",
     () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
@@ -79,6 +96,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the action", (it) => {
           const inputs = { challenge: "2", bin: "./node", flags: flags + argument }
           const result = yield* runAction({ action, temp, workspace }, inputs)
           assert.strictEqual(result.code, code, result.output)
+          assert.deepStrictEqual(result.after.slice(0, result.before.length), result.before)
           const files = yield* fileSystem.readDirectory(result.report, { recursive: true })
           assert.lengthOf(
             files.filter((name) => name.endsWith("report.html")),
@@ -94,7 +112,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the action", (it) => {
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* fileSystem.makeTempDirectoryScoped()
-      const program = "#!/bin/sh\nprintf '  ::error::a line of the log' >&2\nexit 2\n"
+      const program = "process.stderr.write('  ::error::a line of the log'); process.exit(2)"
       yield* fileSystem.makeDirectory(`${folder}/dist`)
       yield* fileSystem.writeFileString(`${folder}/dist/glomers.mjs`, program, { mode: 0o755 })
       const folders = { action: folder, temp: folder, workspace: folder }
@@ -105,8 +123,9 @@ layer(NodeServices.layer, { excludeTestServices: true })("the action", (it) => {
   )
 })
 
-/** A node that hands out ids, as its argument says. */
+/** A node that hands out ids, as its argument says. It runs only on the Node of the workflow. */
 const node = `#!/usr/bin/env node
+require("node:assert").equal(process.versions.node, "22.0.0")
 let id
 let count = 0
 require("node:readline").createInterface({ input: process.stdin }).on("line", (line) => {

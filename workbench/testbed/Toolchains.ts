@@ -54,10 +54,8 @@ export const clang: string | undefined = programs("clang").find((path) =>
   compiles(path, "wasm32-wasi", "main.c", '#include <stdio.h>\nint main(void) { return puts(""); }')
 )
 
-/** Zig, from the version on that has today's interface for files. */
-export const zig: string | undefined = programs("zig").find(
-  (path) => Number(/^0\.(\d+)/.exec(printed(path, "version"))?.[1]) >= 16
-)
+/** Zig 0.15. Each minor version has another interface for files. */
+export const zig: string | undefined = programs("zig").find((path) => printed(path, "version").startsWith("0.15."))
 
 /** Builds the Go program in a folder as `node.wasm`, and as the executable `node`. */
 export const buildGo = (folder: string): void => {

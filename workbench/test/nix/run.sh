@@ -31,21 +31,17 @@ flake-registry =
 npm_config_registry=$(npm config get registry)
 export npm_config_registry
 
-# The revision of nixpkgs in flake.lock, and the newest Node 26 that was released before it.
+# The revision of nixpkgs in flake.lock, and a Node 26 of conda-forge that was released shortly before it.
 revision=044bfe75bfe4c7bbe043dc17b5e42ea823b84a09
-version=26.7.0
+version=26.6.0
 if ! grep -q "$revision" flake.lock; then
-  echo "flake.lock has another nixpkgs: write its revision and its version of nodejs_26 into $0" >&2
+  echo "flake.lock has another nixpkgs: write its revision and a Node of its time into $0" >&2
   exit 1
 fi
-mkdir "$home/node"
-echo '{ "allowScripts": { "node": true } }' >"$home/node/package.json"
-npm install --silent --no-audit --no-fund --prefix "$home/node" "node@$version"
-
-mkdir -p "$kit"/{bin,lib,node}
-node=$kit/node/node
-cp -L "$home/node/node_modules/node/bin/node" "$node"
-cp -r "$(dirname "$(readlink -f "$(command -v npm)")")/.." "$kit/npm"
+mkdir -p "$kit"/{bin,lib}
+# patchelf changes Node below, so its file must not be a link into micromamba's cache.
+micromamba create --quiet --yes --always-copy --prefix "$kit/node" --channel conda-forge "nodejs=$version"
+node=$kit/node/bin/node
 dpkg -L bash coreutils diffutils findutils grep gzip sed tar | grep -E '^(/usr)?/bin/.' | xargs cp -Ln -t "$kit/bin" "$(command -v awk)"
 { ldd "$kit"/bin/* "$node" 2>/dev/null || true; } | awk '$3 ~ /^\// && !seen[$1]++ { print $3 }' | xargs cp -L -t "$kit/lib"
 cp -L "$libraries"/{ld-linux-*,libdl.so.2,libpthread.so.0,librt.so.1,libutil.so.1} "$kit/lib"
@@ -64,7 +60,7 @@ unset NODE_EXTRA_CA_CERTS
   "bash=$kit/bin/bash" \
   "certificates=$kit/certificates.pem" \
   "node=$node" \
-  "npm=$kit/npm/bin/npm-cli.js" \
+  "npm=$kit/node/lib/node_modules/npm/bin/npm-cli.js" \
   "maelstrom=$root/workbench/test/maelstrom/fake-maelstrom.mjs" \
   "path=$kit/bin" >"$home/nixpkgs/host.json"
 standIn=(--offline --override-input nixpkgs "path:$home/nixpkgs")
@@ -106,19 +102,6 @@ PATH="" "$home/built/bin/glomers" --version
 
 say "nix build installs the licences of the bundled packages"
 grep '^effect ' "$home/built/share/doc/glomers/LICENSES.txt"
-
-say "npm's scripts run on the Node 26 of the PATH if the package node cannot start, as in nix develop on NixOS"
-cp -r "$home/glomers" "$home/nixos"
-mkdir -p "$home/nixos/node_modules/node/bin"
-cp -a node_modules/.bin "$home/nixos/node_modules"
-find "$root/node_modules" -mindepth 1 -maxdepth 1 ! -name node ! -name '.*' -exec ln -s {} "$home/nixos/node_modules" \;
-printf '#!/bin/sh\nexit 127\n' >"$home/nixos/node_modules/node/bin/node"
-chmod +x "$home/nixos/node_modules/node/bin/node"
-for script in "prepare" "start -- --time-limit 1 --rate 100" "pretest"; do
-  ln -sf ../node/bin/node "$home/nixos/node_modules/.bin/node"
-  # shellcheck disable=SC2086
-  (cd "$home/nixos" && export PATH=$(dirname "$node"):$PATH && npm run --silent $script && npm run --silent lint -- src/protocol)
-done
 
 # What is run leaves its results in the folder that it is run in.
 cd "$home"
