@@ -76,3 +76,9 @@ export const isOfCluster = (change: Change, nodeIds: ReadonlyArray<NodeId>): boo
   "nodeIds" in change
     ? change.nodeIds.join() === nodeIds.join()
     : !("vote" in change) || change.vote === null || nodeIds.includes(change.vote)
+
+/** Whether a change has a client's command, or a snapshot that includes one. A leader's first entry has no request. */
+export const hasCommand = (change: Change): boolean =>
+  "entries" in change
+    ? change.entries.some(({ request }) => request !== undefined)
+    : "snapshot" in change && change.snapshot.sessions.length > 0

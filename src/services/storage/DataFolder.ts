@@ -2,6 +2,7 @@
 import { Effect, FileSystem, Layer, Path, type PlatformError, Schedule, type Scope } from "effect"
 import { makeFolders, ownerOnly } from "./Files.ts"
 import { lock } from "./lock.ts"
+import { withMethods } from "./LogFile.ts"
 import { Storage } from "./Storage.ts"
 import { StorageError } from "./StorageError.ts"
 
@@ -31,8 +32,11 @@ export const layerOfBridge = (
   node: string
 ): Layer.Layer<Storage, StorageError, FileSystem.FileSystem | Path.Path> =>
   layer(directory, node, (folder) =>
-    Layer.tap(Storage.layer(folder), () =>
-      Effect.andThen(lockOnceFree(node, folder), Effect.logInfo(`${node} keeps its data in ${folder}`))
+    Layer.provide(
+      Storage.layer(folder),
+      Layer.effectDiscard(
+        Effect.andThen(lockOnceFree(node, folder), Effect.logInfo(`${node} keeps its data in ${folder}`))
+      )
     )
   ).pipe(
     Layer.catch(({ text }) =>
@@ -95,20 +99,11 @@ const reporting = (storage: Storage["Service"]): Storage["Service"] => {
     open: (name, record) =>
       Effect.map(storage.open(name, record), ({ log, recovered }) => ({
         recovered,
-        log: {
+        log: withMethods(log, {
           append: log.append,
           sync: watched(log.sync),
-          replace: (records) => watched(log.replace(records)),
-          get length() {
-            return log.length
-          },
-          get size() {
-            return log.size ?? 0
-          },
-          get heapBytes() {
-            return log.heapBytes ?? 0
-          }
-        }
+          replace: (records) => watched(log.replace(records))
+        })
       }))
   })
 }

@@ -1,5 +1,5 @@
-/** The operations on files that `LogWriter` is built from, and the meaning of their errors. */
-import { Bytes, Effect, Exit, type FileSystem, type PlatformError, Scope, Stream } from "effect"
+/** The operations on files that `LogWriter` and `JournalList` are built from, and the meaning of their errors. */
+import { Bytes, Effect, Exit, FileSystem, type PlatformError, Scope, Stream } from "effect"
 import { codeOf } from "./Files.ts"
 
 /** A file that is open until `close` runs or its scope closes. */
@@ -34,6 +34,23 @@ export const appendLine = Effect.fnUntraced(function* (
   const handle = yield* fileSystem.open(path, { flag: "a" })
   yield* handle.writeAll(Bytes.concat([line, new TextEncoder().encode("\n")]))
   yield* handle.sync
+}, Effect.scoped)
+
+/** Replaces a file's content atomically, and syncs the file and its folder. Only one call may run at a time. */
+export const replaceFile = Effect.fnUntraced(function* (
+  path: string,
+  text: string
+): Effect.fn.Return<void, PlatformError.PlatformError, FileSystem.FileSystem | Scope.Scope> {
+  const fileSystem = yield* FileSystem.FileSystem
+  const { close, handle } = yield* openFile(fileSystem, yield* Effect.scope, `${path}.new`)
+  yield* handle.truncate(0).pipe(
+    Effect.andThen(handle.writeAll(new TextEncoder().encode(text))),
+    Effect.andThen(handle.sync),
+    Effect.ensuring(close),
+    Effect.andThen(fileSystem.rename(`${path}.new`, path)),
+    Effect.onError(() => Effect.ignore(fileSystem.remove(`${path}.new`, { force: true })))
+  )
+  yield* (yield* fileSystem.open(path.replace(/[^/\\]*$/, "") || ".")).sync
 }, Effect.scoped)
 
 /** Overwrites the bytes of a file from the position `start` on, without a sync. */

@@ -27,7 +27,11 @@ export const open = Effect.fnUntraced(function* <Item>(
 > {
   const items = FoldCodec.ofItems(`an item of "${name}"`, fold.item, fold)
   const snapshots = FoldCodec.ofSnapshots(`the snapshot of "${name}", from compact,`, fold.item, fold)
-  const { log, recovered: records } = yield* Journal.openLog<Schema.Json>(name, Schema.Any, () => items.refusalOf)
+  const { log, recovered: records } = yield* Journal.openLog<Schema.Json>(
+    { name, kind: "local", isWrite: () => true },
+    Schema.Any,
+    () => items.refusalOf
+  )
   const recovered = records.map((json) => Result.getOrThrowWith(items.read(json), (reason) => new Error(reason)))
   for (const warning of records.flatMap((json, index) => items.warningsOf(json, recovered[index]!))) {
     yield* Effect.logWarning(warning)

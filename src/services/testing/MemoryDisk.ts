@@ -1,6 +1,6 @@
 /** The disk of a node in a test. It is kept in memory, takes no time, and loses in a crash what was not synced. */
 import { Effect, FileSystem, Layer, Stream } from "effect"
-import { Storage } from "../storage/Storage.ts"
+import { layerSimulated, type Storage } from "../storage/Storage.ts"
 import type { StorageError } from "../storage/StorageError.ts"
 
 export interface MemoryDisk {
@@ -23,7 +23,7 @@ interface Write {
 }
 
 export const make = (files: Map<string, File> = new Map()): MemoryDisk => ({
-  storage: Layer.provide(Storage.layer("disk"), Layer.succeed(FileSystem.FileSystem, fileSystemOf(files))),
+  storage: Layer.provide(layerSimulated("disk"), Layer.succeed(FileSystem.FileSystem, fileSystemOf(files))),
   afterCrash: () =>
     make(
       new Map(Array.from(files, ([path, { synced, writes }]) => [path, { synced, writes: writes.slice(0, synced) }]))

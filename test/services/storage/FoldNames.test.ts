@@ -76,7 +76,8 @@ describe("the log of a fold", () => {
       const storage = yield* Layer.build(Storage.layer(yield* real.makeTempDirectoryScoped())).pipe(
         Effect.provideService(FileSystem.FileSystem, watched)
       )
-      const asFold = (effect) => effect.pipe(Effect.provide(storage), Effect.provideService(Opening, "scores"))
+      const asFold = (effect) =>
+        effect.pipe(Effect.provide(storage), Effect.provideService(Opening, { name: "scores" }))
       const found = []
       whileClosing = Effect.map(asFold(read), (records) => found.push(records))
       yield* Effect.scoped(Effect.flatMap(asFold(open), ({ log }) => log.replace([7])))

@@ -3,7 +3,7 @@
  * failed sync marks its bytes as written, and an operation that reports an error may have taken effect.
  */
 import { Effect, Exit, FileSystem, Latch, Layer, PlatformError, Stream } from "effect"
-import { Storage } from "../../../src/services/storage/Storage.ts"
+import { layerSimulated, Storage } from "../../../src/services/storage/Storage.ts"
 import type { StorageError } from "../../../src/services/storage/StorageError.ts"
 import * as CachedFile from "./storage/CachedFile.ts"
 
@@ -114,7 +114,7 @@ export const make = (): TestDisk => {
   return {
     storage: () =>
       Layer.effect(Storage, counting).pipe(
-        Layer.provide(Storage.layer(folder)),
+        Layer.provide(layerSimulated(folder)),
         Layer.provide(Layer.succeed(FileSystem.FileSystem, fileSystemOf(current, operateIn(current), beforeSync, room)))
       ),
     crash: ({ bytes, names } = { bytes: "lost", names: "kept" }) => {

@@ -97,7 +97,8 @@ export const open = Effect.fnUntraced(function* (
     )
   }
   const refusals = { records: () => refusalOf, elements: application.refusalOf }
-  const { checkpointUnsafe, elements, journal, recovered } = yield* Journal.open(name, Entry, isOurs, renew, refusals)
+  const fold = { name, kind: "replica", isWrite: hasItem } as const
+  const { checkpointUnsafe, elements, journal, recovered } = yield* Journal.open(fold, Entry, isOurs, renew, refusals)
   const isNew = recovered.length === 0
 
   /** Whether an action changes the application's state other than by items, so only a checkpoint can record it. */
@@ -160,6 +161,10 @@ const Checkpoint = Schema.Struct({
 const Items = Schema.Struct({ node: NodeId, incarnation: Incarnation, first: Count, items: Schema.Array(Json) })
 
 const Entry = Schema.Union([Checkpoint, Items])
+
+/** Whether a record has an item, or a state that includes one. */
+const hasItem = (entry: typeof Entry.Type): boolean =>
+  "items" in entry || entry.version.some(Boolean) || (entry.view.retired ?? []).some(([, , count]) => count > 0)
 
 const checkpointOf = (nodeIds: ReadonlyArray<NodeId>, { all }: Logs.Logs): typeof Checkpoint.Type => {
   const unretired = all.filter(({ isRetired }) => !isRetired)

@@ -1,0 +1,44 @@
+/** The folders in which one node has logs. Their keepers learn from here that the node's start is complete. */
+import { Context, Effect, type FileSystem, HashMap, Option, Ref, type Scope, Semaphore } from "effect"
+import * as JournalKeeper from "./JournalKeeper.ts"
+import type { StorageError } from "./StorageError.ts"
+
+export interface NodeFolders {
+  /** The keeper of a folder's list. All storages of the node in that folder share the keeper of the first one. */
+  keeperOf(
+    folder: string
+  ): Effect.Effect<JournalKeeper.JournalKeeper, StorageError, FileSystem.FileSystem | Scope.Scope>
+  /** Accepts or refuses the node's start, in each folder that is in use. */
+  readonly endStart: Effect.Effect<void, StorageError>
+}
+
+/** `NodeProgram` provides it. A storage outside a node has no start, and keeps no list. */
+export const NodeFolders = Context.Reference<NodeFolders | undefined>("glomers/services/NodeFolders", {
+  defaultValue: () => undefined
+})
+
+export const make = Effect.fnUntraced(function* (hasPeers: boolean): Effect.fn.Return<NodeFolders> {
+  const keepers = yield* Ref.make(HashMap.empty<string, JournalKeeper.JournalKeeper>())
+  const hasStarted = yield* Ref.make(false)
+  const exclusively = Semaphore.withPermit(yield* Semaphore.make(1))
+
+  const add = Effect.fnUntraced(function* (folder: string) {
+    const keeper = yield* JournalKeeper.make(folder, hasPeers)
+    yield* Effect.acquireRelease(Ref.update(keepers, HashMap.set(folder, keeper)), () =>
+      Ref.update(keepers, HashMap.remove(folder))
+    )
+    yield* Effect.when(keeper.endStart, Ref.get(hasStarted))
+    return keeper
+  })
+
+  return {
+    keeperOf: Effect.fnUntraced(function* (folder) {
+      const known = HashMap.get(yield* Ref.get(keepers), folder)
+      return Option.isSome(known) ? known.value : yield* add(folder)
+    }, exclusively),
+    endStart: Effect.gen(function* () {
+      yield* Effect.forEach(HashMap.values(yield* Ref.get(keepers)), ({ endStart }) => endStart)
+      yield* Ref.set(hasStarted, true)
+    }).pipe(exclusively)
+  }
+})
