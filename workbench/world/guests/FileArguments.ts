@@ -9,6 +9,8 @@ export type Encoding = BufferEncoding | "buffer" | null
 
 export interface FileOptions extends RealFs.RmOptions {
   readonly encoding?: Encoding
+  readonly buffer?: NodeJS.ArrayBufferView | ((size: number) => NodeJS.ArrayBufferView)
+  readonly signal?: AbortSignal
   readonly flag?: string | null
   readonly flush?: boolean
   readonly withFileTypes?: boolean
@@ -47,6 +49,17 @@ export const bytesOf = (data: Content, encoding?: Encoding): Uint8Array => {
   return typeof data === "string"
     ? Buffer.from(data, (encoding ?? "utf8") as BufferEncoding)
     : new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
+}
+
+/** The `size` bytes that `readFile` fills: those of its option `buffer`, or new ones. */
+export const bufferOf = ({ buffer = Buffer.alloc }: FileOptions, size: number): Buffer => {
+  const view = bytesOf(typeof buffer === "function" ? buffer(size) : buffer)
+  if (view.length < size) {
+    const name = `options.buffer${typeof buffer === "function" ? "()" : ""}.byteLength`
+    const message = `The property '${name}' is smaller than the file size of ${size} bytes. Received ${view.length}`
+    throw Object.assign(new TypeError(message), { code: "ERR_INVALID_ARG_VALUE" })
+  }
+  return Buffer.from(view.buffer, view.byteOffset, size)
 }
 
 /** The range of a buffer to read or write, as an object or as separate arguments. */

@@ -13,8 +13,7 @@ export const promisedTimersOf = (
       const timer = begin(() => resolve(value))
       const abort = () => {
         clearTimeout(timer)
-        const error = new Error("The operation was aborted", { cause: signal?.reason })
-        reject(Object.assign(error, { name: "AbortError", code: "ABORT_ERR" }))
+        reject(abortErrorOf(signal!))
       }
       return signal?.aborted === true ? abort() : signal?.addEventListener("abort", abort, { once: true })
     })
@@ -43,6 +42,10 @@ export const promisedTimersOf = (
   }
   return promised
 }
+
+/** The error with which Node ends an operation whose signal is aborted. */
+export const abortErrorOf = ({ reason }: AbortSignal): Error =>
+  Object.assign(new Error("The operation was aborted", { cause: reason }), { name: "AbortError", code: "ABORT_ERR" })
 
 const rejectAsInvalid = (millis: unknown): Promise<never> => {
   const error = new TypeError(`The "delay" argument must be of type number. Received type ${typeof millis}`)

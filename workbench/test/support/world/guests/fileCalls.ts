@@ -56,8 +56,10 @@ const position: Optional = ["-1", "0", "5"]
 const size: Optional = ["-1", "0", "3"]
 const flag: Optional = [`"a+"`, `"r+"`, `"w+"`]
 const ofName: Optional = [`"buffer"`, { encoding: [`"utf8"`, `"buffer"`] }]
-const ofRead: Optional = [...encoding, { encoding, flag }]
-const ofWrite: Optional = [...encoding, { encoding, flag, mode, flush: toggle }]
+const signal: Optional = ["AbortSignal.abort()", "new AbortController().signal"]
+const target: Optional = ["buffer", "Buffer.alloc(12)", "new Uint16Array(8)", "(size) => Buffer.alloc(size + 1)"]
+const ofRead: Optional = [...encoding, { encoding, flag }, { encoding, buffer: target, signal, unknown: toggle }]
+const ofWrite: Optional = [...encoding, { encoding, flag, mode, flush: toggle }, { signal, buffer: target }]
 const ofStream = { encoding, flags: flag, start: offset, fd: ["handle", "fs.openSync(file, 'r+')"] }
 
 const signatures: ReadonlyArray<Signature> = [
@@ -78,18 +80,21 @@ const signatures: ReadonlyArray<Signature> = [
   [[...onPath("appendFile", `file, "4142"`), ...onDescriptor("appendFile", `"4142", …`)], ofWrite],
   [
     [...onPath("stat", "file"), ...onPath("lstat", "file"), ...onDescriptor("fstat", "…", "stat")],
-    [{ bigint: toggle }]
+    [{ bigint: toggle, signal }]
   ],
-  [["fs.statSync(missing, …)"], [{ throwIfNoEntry: toggle }]],
+  [[...onPath("stat", "missing"), ...onPath("lstat", "missing")], [{ throwIfNoEntry: toggle }]],
   [onPath("access", "file"), ["fs.constants.R_OK", "fs.constants.X_OK"]],
   [[...onPath("realpath", "file"), ...onPath("mkdtemp", "missing")].map((call) => `typeof await ${call}`), ofName],
   [onPath("readdir", "folder"), [...ofName, { encoding: [`"utf8"`], recursive: toggle, withFileTypes: toggle }]],
   [ofModule("glob", `"fi*", …`), [{ cwd: ["folder"] }]],
   [onPath("mkdir", "missing").map((call) => `typeof await ${call}`), [...mode, { recursive: toggle, mode }]],
   [[...onPath("rm", "file"), ...onPath("rm", "missing")], [{ force: toggle, recursive: toggle }]],
-  [onPath("rmdir", "folder"), [{}]],
+  [onPath("rmdir", "folder"), [{ unknown: toggle }]],
   [onPath("copyFile", "other, file"), ["0", "fs.constants.COPYFILE_EXCL"]],
-  [onPath("cp", "file, other"), [{ force: toggle, filter: ["() => false"] }]],
+  [
+    onPath("cp", "file, other"),
+    [{ force: toggle, errorOnExist: toggle, filter: ["() => false", "() => {}", "() => 1"] }]
+  ],
   [
     ["fs.createReadStream(file, …)", "new fs.ReadStream(file, …)", "handle.createReadStream(…)"],
     [...encoding, { ...ofStream, end: ["4"] }]
