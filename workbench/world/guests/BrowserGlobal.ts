@@ -116,5 +116,8 @@ const ofWeb = (
 const unavailable = (
   "Atomics Blob BroadcastChannel Buffer CompressionStream Crypto CryptoKey DecompressionStream File FormData " +
   "MessageChannel MessagePort Navigator Performance PerformanceEntry PerformanceObserver Request Response " +
-  "SubtleCrypto Temporal WebAssembly WebSocket fetch"
+  "SubtleCrypto Temporal WebAssembly WebSocket fetch ErrorEvent PerformanceMark PerformanceMeasure " +
+  "PerformanceObserverEntryList PerformanceResourceTiming QuotaExceededError ReadableByteStreamController " +
+  "ReadableStreamBYOBReader ReadableStreamBYOBRequest ReadableStreamDefaultController Storage " +
+  "TransformStreamDefaultController WritableStreamDefaultController sessionStorage"
 ).split(" ")

@@ -3,7 +3,7 @@ import { format, inspect } from "node-inspect-extracted"
 import { getOrInsert } from "../../data/MultiMap.ts"
 import * as BrowserConsole from "./BrowserConsole.ts"
 import * as BrowserStreams from "./BrowserStreams.ts"
-import { abortSignalOf, dateOf, type EventLoop, hrtimeOf, randomnessOf } from "./EventLoop.ts"
+import { abortSignalOf, dateOf, type EventLoop, hrtimeOf, intlOf, randomnessOf } from "./EventLoop.ts"
 import type { Machine } from "./Guest.ts"
 import type { Lacks } from "./Lacks.ts"
 import * as Locks from "./Locks.ts"
@@ -77,9 +77,11 @@ export const make = (machine: Machine, loop: EventLoop, lacks: Lacks, file: stri
       ...temporalOf(globalThis, loop.clocks),
       AbortSignal: abortSignalOf(timers),
       Date: dateOf(Date, now),
+      Intl: intlOf(Intl, now),
       Math: Object.create(Math, { random: { value: machine.random, writable: true } }) as typeof Math,
       console: lacks.object("console", BrowserConsole.make(print)),
       crypto,
+      localStorage: undefined,
       navigator: Locks.navigatorWith(Locks.make(machine.pid)),
       performance,
       process
@@ -98,6 +100,9 @@ const restOfProcess: ReadonlySet<string> = new Set(
     "cwd emit emitWarning eventNames execArgv execPath features getMaxListeners getegid geteuid getgid getgroups getuid " +
     "hasUncaughtExceptionCaptureCallback kill listenerCount listeners loadEnvFile memoryUsage off once openStdin " +
     "ppid prependListener prependOnceListener rawListeners reallyExit release removeAllListeners " +
-    "removeListener resourceUsage setMaxListeners setSourceMapsEnabled title umask versions"
+    "removeListener resourceUsage setMaxListeners setSourceMapsEnabled title umask versions " +
+    "addUncaughtExceptionCaptureCallback binding debugPort dlopen domain execve finalization getActiveResourcesInfo " +
+    "initgroups moduleLoadList ref report setUncaughtExceptionCaptureCallback setegid seteuid setgid setgroups setuid " +
+    "sourceMapsEnabled threadCpuUsage unref"
   ).split(" ")
 )
