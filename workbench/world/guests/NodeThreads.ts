@@ -71,8 +71,9 @@ export const make = (loop: EventLoop) => {
  * so this changes their class: while a guest is running, a blob's stream has one chunk, and needs only promises.
  */
 export const hurryBlobs = (isGuest: () => boolean): void => {
-  const { bytes, stream } = Blob.prototype
-  Blob.prototype.stream = function (this: Blob) {
+  const prototype: Blob & { textStream?: () => ReadableStream<string> } = Blob.prototype
+  const { bytes, stream, textStream } = prototype
+  prototype.stream = function (this: Blob) {
     const start = async (controller: ReadableByteStreamController): Promise<void> => {
       if (this.size > 0) {
         controller.enqueue(await bytes.call(this))
@@ -80,6 +81,12 @@ export const hurryBlobs = (isGuest: () => boolean): void => {
       controller.close()
     }
     return isGuest() ? new ReadableStream({ type: "bytes", start }) : stream.call(this)
+  }
+  // A guest gets this method only if its release of Node has it.
+  if (textStream !== undefined) {
+    prototype.textStream = function (this: Blob) {
+      return isGuest() ? this.stream().pipeThrough(new TextDecoderStream()) : textStream.call(this)
+    }
   }
 }
 

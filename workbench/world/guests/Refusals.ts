@@ -16,13 +16,28 @@ export const make = (machine: Machine) => {
   const all = (real: object, prefix: string, instead: string): Exports =>
     mapFunctions(real, (work, name) => (/^is[A-Z]/.test(name) ? work : call(`${prefix}${name}`, instead)))
 
+  /** The refused forms of some members of a module. */
+  const some = (prefix: string, names: ReadonlyArray<string>, instead: string = notSimulated): Exports =>
+    Object.fromEntries(names.map((name) => [name, call(`${prefix}${name}`, instead)]))
+
   return {
     call,
     all,
+    some,
 
-    /** The refused forms of some members of a module. */
-    some: (prefix: string, names: ReadonlyArray<string>, instead: string): Exports =>
-      Object.fromEntries(names.map((name) => [name, call(`${prefix}${name}`, instead)])),
+    /** A class whose static methods are refused too. */
+    class: (name: string, real: Function, instead: string): Function => {
+      const methods = Object.getOwnPropertyNames(real).filter((key) => typeof Reflect.get(real, key) === "function")
+      return Object.assign(call(name, instead), some(`${name}.`, methods, instead))
+    },
+
+    /** An object that refuses the reading of its members. It can still be printed and converted to JSON. */
+    object: (name: string): object => {
+      const refuse = call(name, notSimulated)
+      const get = (empty: object, key: string | symbol): unknown =>
+        typeof key === "symbol" || key in empty || key === "toJSON" ? Reflect.get(empty, key) : refuse()
+      return new Proxy({}, { get })
+    },
 
     /** Refuses a whole module. */
     module: (name: string, real: Exports): Exports => {

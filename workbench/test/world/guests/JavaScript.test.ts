@@ -127,6 +127,26 @@ describe("a node in JavaScript", () => {
     })
   )
 
+  it.effect.each([
+    "Array.fromAsync(blob.textStream())",
+    "Array.fromAsync(blob.slice(1).textStream())",
+    "Array.fromAsync(new Response(blob).textStream())",
+    "Array.fromAsync(blob.stream(), (bytes) => Buffer.from(bytes))",
+    "Promise.all([blob.text()])"
+  ])("spends no simulated time in %s", (reading) =>
+    Effect.gen(function* () {
+      const work = `(async () => {
+        const [began, blob] = [Date.now(), new Blob(Array(200).fill("ab"))]
+        let turns = 0
+        const ticking = setInterval(() => turns++, 1)
+        const text = (await ${reading}).join("")
+        clearInterval(ticking)
+        return [Date.now() - began, turns, text.slice(-399)]
+      })()`
+      assert.deepStrictEqual(yield* answers(work), [0, 0, "ab".repeat(200).slice(1)])
+    })
+  )
+
   it.effect("sees its arguments and variables, but nothing else of the host machine", () =>
     Effect.gen(function* () {
       process.env["LOUD"] = "1"
@@ -199,6 +219,14 @@ describe("a node in JavaScript", () => {
     [`Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)`, "Atomics.wait"],
     [`fs.readFileSync(0)`, "fs.readFileSync of stdin", `import fs from "node:fs"`],
     [`fs.writeFileSync("/opt/x", "")`, "fs.open /opt/x", `import fs from "node:fs"`],
+    [`zlib.ZipEntry.create("a", Buffer.of(1))`, "zlib.ZipEntry.create", `import zlib from "node:zlib"`],
+    [`zlib.ZipFile.open("a.zip")`, "zlib.ZipFile.open", `import zlib from "node:zlib"`],
+    [`process.report.getReport()`, "process.report"],
+    [`fs.globSync("*", { exclude: ["a"] })`, "fs.glob with the option exclude", `import fs from "node:fs"`],
+    [`fs.globSync("*", { maxDepth: 0 })`, "fs.glob with the option maxDepth", `import fs from "node:fs"`],
+    [`fs.globSync("*", { withFileTypes: true })`, "fs.glob with the option withFileTypes", `import fs from "node:fs"`],
+    [`fs.promises.cp(".", "a", { filter: async () => true })`, "fs.cp with an async", `import fs from "node:fs"`],
+    [`fs.cpSync(".", "a", { preserveTimestamps: true })`, "fs.cp with the option", `import fs from "node:fs"`],
     [`fs.watch(".")`, "fs.watch", `import fs from "node:fs"`]
   ] as const)("fails with one line that suggests an alternative to %s", ([call, name, before]) =>
     Effect.gen(function* () {
@@ -229,6 +257,21 @@ describe("a node in JavaScript", () => {
       const program = write({ [name]: "const ids = new Set()\nconst count = }\n" })
       const error = yield* Effect.flip(Simulation.run({ program }, { size: 1 }, () => Effect.never))
       assert.match(error.log.join("\n"), /^ *const count = \}/m)
+    })
+  )
+
+  it.effect.each([
+    ["node.ts", `import "node:fs"`],
+    ["node.ts", `require("node:fs")`],
+    ["node.mts", ""],
+    ["node.cts", ""]
+  ] as const)("shows the own line and text of a syntax error after a type: %s %s", ([name, first]) =>
+    Effect.gen(function* () {
+      const program = write({ [name]: `${first}\nconst seen: number[] = []\nlet ids\nconst ids: string = "$&"\n` })
+      const { log } = yield* Effect.flip(Simulation.run({ program }, { size: 1 }, () => Effect.never))
+      assert.include(log.join("\n"), `const ids: string = "$&"\n      ^`)
+      assert.include(log.join("\n"), "SyntaxError: Identifier 'ids' has already been declared")
+      assert.include(log.join("\n"), `${name}:4`)
     })
   )
 

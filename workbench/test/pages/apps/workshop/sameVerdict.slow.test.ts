@@ -83,7 +83,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the workshop and the c
       const listing = `[${owner}, Object.getPrototypeOf(${owner})].flatMap(Object.getOwnPropertyNames).join()`
       const names = (yield* valueIn({ program: write(filesOf(listing)) })).echo.split(",")
       assert.isAbove(names.length, 50)
-      for (const name of names.filter((name) => !/^(_|undefined$|exitCode$)/.test(name))) {
+      for (const name of names.filter((name) => !/^(_|undefined$|exitCode$|localStorage$)/.test(name))) {
         const files = filesOf(`(() => { try { return typeof ${owner}.${name} } catch {} })()`)
         const found = yield* Effect.match(valueIn(BrowserScript.program(files)), {
           onSuccess: ({ echo }) => echo,
