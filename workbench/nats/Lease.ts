@@ -19,6 +19,7 @@
 import { Clock, Context, Duration, Effect, Fiber, Option, Queue, Schedule, Schema } from "effect"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import { type RpcError, TemporarilyUnavailable, Timeout } from "../../src/protocol/RpcError.ts"
+import type { CannotRun } from "../plan/CannotRun.ts"
 import * as Bucket from "./Bucket.ts"
 import { bucket, type ClusterName, openLeases, subject } from "./NatsCluster.ts"
 import { Nats, retryWhileAway } from "./Nats.ts"
@@ -43,7 +44,7 @@ export interface Names {
   /** The names whose data this machine has. They come first among the free names. */
   readonly preferred?: ReadonlyArray<NodeId>
   /** Why this process must not take a name, such as the lack of its data. */
-  readonly refusalOf?: (node: NodeId) => Effect.Effect<string | undefined, NatsError, Nats>
+  readonly refusalOf?: (node: NodeId) => Effect.Effect<string | undefined, NatsError | CannotRun, Nats>
 }
 
 /**

@@ -32,8 +32,8 @@ export interface Membership extends Lease.Names {
 
 /** Hooks of a process, which run once it has taken the node's name. */
 export interface Extension<E, R> {
-  /** Runs before the node receives messages, for instance to lock its folder. */
-  readonly prepare: (lease: Lease.Lease) => Effect.Effect<void, E, R>
+  /** Runs before the node receives messages, for instance to lock its folder. Its result runs once the node is up. */
+  readonly prepare: (lease: Lease.Lease) => Effect.Effect<Effect.Effect<void>, E, R>
   /** Wraps the transport of the node, for instance to add clients that are not on the network. */
   readonly wrap: (transport: Transport["Service"], lease: Lease.Lease) => Effect.Effect<Transport["Service"], E, R>
 }
@@ -73,7 +73,7 @@ export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never
 /** Joins a cluster, and returns the transport of the node that this process is until the scope closes. */
 export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
   { candidate, cluster, node, ...names }: Membership,
-  { prepare, wrap }: Extension<E, R> = { prepare: () => Effect.void, wrap: Effect.succeed }
+  { prepare, wrap }: Extension<E, R> = { prepare: () => Effect.succeed(Effect.void), wrap: Effect.succeed }
 ) {
   const { nodes, replicas } = yield* NatsCluster.join(cluster, candidate)
   if (node !== undefined && !nodes.includes(node)) {
@@ -91,11 +91,11 @@ export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
   yield* NatsStores.replicate(cluster, replicas)
   yield* ClusterUse.begin(cluster)
   const lease = yield* Lease.take(cluster, nodes, node, names).pipe(Effect.provideService(Bucket.Replicas, replicas))
-  yield* Effect.raceFirst(prepare(lease), lease.lost)
+  const onUp = yield* Effect.raceFirst(prepare(lease), lease.lost)
   const network = whileHeld(lease, yield* NatsTransport.make(cluster, lease.node))
   const { countingRequests, transport } = yield* NatsFaults.makeTransport(cluster, lease.node, network)
   const lost = Effect.raceFirst(lease.lost, closed)
-  const wrapped = yield* Effect.raceFirst(wrap(yield* initialised(transport, lease.node, nodes), lease), lost)
+  const wrapped = yield* Effect.raceFirst(wrap(yield* initialised(transport, lease.node, nodes, onUp), lease), lost)
   return { ...lease, replicas, transport: yield* ClusterUse.guardingClients(cluster, countingRequests(wrapped)), lost }
 })
 
@@ -117,7 +117,8 @@ const whileHeld = ({ isHeld }: Lease.Lease, transport: Transport["Service"]): Tr
 const initialised = Effect.fnUntraced(function* (
   transport: Transport["Service"],
   node: NodeId,
-  nodes: ReadonlyArray<NodeId>
+  nodes: ReadonlyArray<NodeId>,
+  onUp: Effect.Effect<void>
 ) {
   const init: Message = {
     src: host,
@@ -133,7 +134,7 @@ const initialised = Effect.fnUntraced(function* (
   }
   // An error is dropped: the program fails with it as well.
   const onReply = ({ body }: Message) =>
-    body.type === Init.replyType ? Effect.andThen(Effect.logInfo(`${node} is up`), up.open) : Effect.void
+    body.type === Init.replyType ? Effect.all([onUp, Effect.logInfo(`${node} is up`), up.open]) : Effect.void
   return Transport.of({
     run: (onMessage) =>
       Effect.andThen(

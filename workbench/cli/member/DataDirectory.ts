@@ -1,14 +1,13 @@
 /** `--data-dir`: the directory that contains one data folder per node. */
-import { Effect, FileSystem, Layer, Option, type Path } from "effect"
+import { Effect, FileSystem, Layer, type Path } from "effect"
 import * as DataFolder from "../../../src/services/storage/DataFolder.ts"
 import { Storage, StorageOfNode } from "../../../src/services/storage/Storage.ts"
-import { lock } from "../../../src/services/storage/lock.ts"
 import * as LogReader from "../../../src/services/storage/LogReader.ts"
 import { StorageError } from "../../../src/services/storage/StorageError.ts"
 
 /**
  * The storage of each node is the folder `<directory>/<node id>`. `storageIn` is `Storage.layer` for a node that has
- * locked its folder with {@link claim}.
+ * locked its folder already.
  */
 export const layer = (directory: string, storageIn = Storage.layerLocked) =>
   Layer.effect(
@@ -39,26 +38,3 @@ export const check = Effect.fn("DataDirectory.check")(
   Effect.scoped,
   Effect.mapError((error) => (error._tag === "StorageError" ? error : StorageError.because(error)))
 )
-
-/**
- * Locks the folder of a cluster's node until the scope closes, and stores the cluster's creation time in it. Waits
- * while a paused predecessor holds the lock: once resumed, that process finds that it was replaced, and ends. Fails if
- * a node of another cluster holds the lock.
- *
- * Logs a warning if the data is from an earlier cluster of the same name.
- */
-export const claim = Effect.fn("DataDirectory.claim")(function* (directory: string, node: string, created: string) {
-  const fileSystem = yield* FileSystem.FileSystem
-  const folder = yield* DataFolder.pathOf(directory, node)
-  const file = `${folder}/cluster`
-  const before = yield* Effect.option(fileSystem.readFileString(file))
-  const isOurs = Option.contains(before, created)
-  yield* isOurs ? DataFolder.lockOnceFree(node, folder) : lock(folder)
-  if (Option.isSome(before) && !isOurs) {
-    yield* Effect.logWarning(
-      `${folder} has the data of an earlier cluster, which was created at ${before.value}: ${node} continues with it. ` +
-        `For an empty cluster, use another --data-dir`
-    )
-  }
-  yield* Effect.mapError(fileSystem.writeFileString(file, created), StorageError.because)
-})

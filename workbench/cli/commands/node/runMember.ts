@@ -32,8 +32,7 @@ export const runMember = (
     const disk = yield* MemberDisk.ofBuiltIn(membership, {
       server,
       folder,
-      dataDir: Option.getOrUndefined(input.dataDir),
-      isReplica: strategy.levels?.includes("replicated") === true
+      dataDir: Option.getOrUndefined(input.dataDir)
     })
     return yield* NatsNode.run(
       Layer.provide(layer, disk.announcement),

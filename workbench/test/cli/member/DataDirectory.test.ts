@@ -62,35 +62,6 @@ layer(NodeServices.layer)("--data-dir", (it) => {
     }).pipe(withReadLimit(2 ** 21))
   )
 
-  it.effect("says that a node continues with the data of an earlier cluster", () =>
-    Effect.gen(function* () {
-      const folder = yield* FileSystem.FileSystem.use((fileSystem) => fileSystem.makeTempDirectoryScoped())
-      const { entries, layer } = LogRecorder.make()
-      yield* DataDirectory.check(folder, "n0")
-      yield* Effect.forEach(["2026-01-01", "2026-01-01", "2026-01-02", "2026-01-02"], (created) =>
-        Effect.scoped(DataDirectory.claim(folder, "n0", created))
-      ).pipe(Effect.provide(layer))
-      assert.strictEqual(entries.length, 1)
-      assert.match(
-        entries[0]!.text,
-        /n0 has the data of an earlier cluster, which was created at 2026-01-01: n0 continues/
-      )
-    })
-  )
-
-  it.effect("does not wait for a folder that another cluster uses", () =>
-    Effect.gen(function* () {
-      const fileSystem = yield* FileSystem.FileSystem
-      const folder = yield* fileSystem.makeTempDirectoryScoped()
-      yield* DataDirectory.check(folder, "n0")
-      yield* Effect.scoped(DataDirectory.claim(folder, "n0", "2026-01-01"))
-      yield* fileSystem.makeDirectory(`${folder}/n0/lock.owner`)
-      yield* fileSystem.writeFileString(`${folder}/n0/lock.owner/${process.ppid}-other`, "")
-      const { text } = yield* Effect.flip(DataDirectory.claim(folder, "n0", "2026-01-02"))
-      assert.match(text, /n0 is in use by process/)
-    }).pipe(Effect.scoped)
-  )
-
   it.effect("reports a read-only disk as such, and not as a missing folder", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem

@@ -1,18 +1,23 @@
 /** A node of a cluster never starts empty in silence, and no command destroys its data. */
-import { cpSync, globSync, mkdirSync, renameSync, statSync, writeFileSync } from "node:fs"
+import { cpSync, globSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import * as Lease from "../../../nats/Lease.ts"
+import { ClusterName } from "../../../nats/NatsCluster.ts"
 import * as NatsServer from "../../../testbed/NatsServer.ts"
 import { Bundle } from "../../support/cli/Bundle.ts"
 import { machine } from "../../support/cli/commands/cluster/machine.ts"
 import { temporaryDirectory } from "../../support/cli/Printed.ts"
 import * as Process from "../../support/cli/Process.ts"
 
-const services = Layer.mergeAll(NatsServer.layer(), Bundle.layer, NodeServices.layer)
+const services = Layer.mergeAll(NatsServer.layerConnected, Bundle.layer, NodeServices.layer)
 
 const onServer = (test: () => Generator<any, void, any>) =>
   Effect.gen(test).pipe(Effect.scoped, Effect.provide(services)) as Effect.Effect<void>
+
+const [demo, n0] = [ClusterName.make("demo"), NodeId.make("n0")]
 
 const fixtures = `${import.meta.dirname}/../../fixtures/nodes`
 const bridged = (flags: string, program: string) =>
@@ -64,6 +69,20 @@ describe.skipIf(!NatsServer.isInstalled).each(owners)("$name", ({ line, read, wr
     })
   )
 
+  it.live("refuses a copy of its running folder once it has reported a later write, also after kill -9", () =>
+    onServer(function* () {
+      const [{ call, run, start }, root] = [yield* machine(), yield* temporaryDirectory]
+      const inFolder = (name: string) => `${line("--nodes 1 --node n0")} --data-dir ${root}/${name}`
+      const first = yield* start(inFolder("data"), "n0")
+      cpSync(`${root}/data`, `${root}/copy`, { recursive: true, filter: (path) => !path.includes("/lock.") })
+      yield* call(write)
+      yield* Effect.andThen(Effect.sleep("10 seconds"), first.kill)
+      assert.match((yield* run(inFolder("copy"))).stderr, /lacks the data .* an older or another folder/)
+      yield* start(inFolder("data"), "n0")
+      assert.include(yield* call(read), "77")
+    })
+  )
+
   it.live("keeps its data in its default folder, and lets no spare without that data take its name", () =>
     onServer(function* () {
       const [here, there] = [yield* machine(), yield* machine()]
@@ -102,13 +121,117 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
   it.live.each([
     { name: "built in", line: (flags: string) => `node 3b ${flags}` },
     { name: "bridged", line: (flags: string) => bridged(flags, "folds.ts gossip") }
-  ])("that is $name starts empty with a warning if its peers have its data", ({ line }) =>
+  ])("that is $name and empty waits without a name until a peer with data is up", ({ line }) =>
     onServer(function* () {
       const [here, there] = [yield* machine(), yield* machine()]
-      const first = yield* here.start(line("--nodes 2 --node n0"), "n0")
-      yield* Effect.andThen(here.call(set.write), first.stop)
-      const next = yield* there.start(line("--nodes 2 --node n0"), "n0")
+      const [first, peer] = yield* Effect.forEach(["n0", "n1"], (id) => here.start(line(`--nodes 3 --node ${id}`), id))
+      yield* here.call(set.write)
+      yield* Effect.repeat(here.call("n1 read"), { until: (reply) => reply.includes("77") })
+      yield* Effect.andThen(first!.stop, peer!.stop)
+      // A peer that starts for the first time has no data.
+      yield* there.start(line("--nodes 3 --node n2"), "n2")
+      const before = everything(there.state)
+      const next = yield* there.start(line("--nodes 3 --node n0"))
+      yield* next.errorOutput(/(n0 waits: .* no peer with data is up)/)
+      assert.isFalse(yield* Lease.isTaken(demo, n0))
+      assert.deepStrictEqual(everything(there.state), before)
+      yield* here.start(line("--nodes 3 --node n1"), "n1")
       yield* next.errorOutput(/(n0 starts without the data)/)
+      yield* Effect.repeat(here.call(set.read), { until: (reply) => reply.includes("77") })
+    })
+  )
+
+  it.live("is refused by cluster up if all replicas would wait, until their folders are marked", () =>
+    onServer(function* () {
+      const [{ call, run, start }, root] = [yield* machine(), yield* temporaryDirectory]
+      const inFolder = (name: string) => `cluster up 3b --nodes 2 --data-dir ${root}/${name}`
+      const first = yield* start(inFolder("data"), "n0", "n1")
+      yield* Effect.all([call(set.write), call('n1 broadcast {"message":78}'), first.stop])
+      const { code, stderr } = yield* run(inFolder("date"))
+      assert.strictEqual(code, 2)
+      assert.match(
+        stderr,
+        /no node has the data that the others would wait for.*date\/n0\/replaced.*date\/n1\/replaced/s
+      )
+      assert.deepStrictEqual(globSync("*", { cwd: root }), ["data"])
+      for (const id of ["n0", "n1"]) {
+        mkdirSync(`${root}/date/${id}/replaced`, { recursive: true })
+      }
+      yield* start(inFolder("date"), "n0", "n1")
+    })
+  )
+
+  it.live("needs no folder if it has never opened a journal", () =>
+    onServer(function* () {
+      const [here, there] = [yield* machine(), yield* machine()]
+      const line = `bridge --bin ${process.execPath} --nodes 1 --node n0 -- src/challenges/main.ts 1`
+      yield* (yield* here.start(line, "n0")).stop
+      yield* there.start(line, "n0")
+      assert.isEmpty([...everything(here.state), ...everything(there.state)])
+    })
+  )
+
+  it.live("says once that it continues with the data of an earlier cluster, and does not wait for a running one", () =>
+    onServer(function* () {
+      const [{ remove, start }, root] = [yield* machine(), yield* temporaryDirectory]
+      const line = `node 3a --nodes 1 --node n0 --data-dir ${root}`
+      const warns = Effect.flatMap(start(line, "n0"), ({ stop }) => stop).pipe(
+        Effect.map(({ stderr }) => /n0 has the data of an earlier cluster: n0 continues/.test(stderr))
+      )
+      assert.deepStrictEqual([yield* warns, yield* warns], [false, false])
+      yield* remove
+      assert.deepStrictEqual([yield* warns, yield* warns], [true, false])
+      yield* start(line, "n0")
+      const { url } = yield* NatsServer.NatsServer
+      const other = yield* Process.run(`${line} --cluster other --transport ${url}`.split(" "))
+      assert.match(other.stderr, /n0 is in use by process/)
+    })
+  )
+
+  it.live("of Raft is backed up, replaced and restored as the manual says, and never mixes two origins", () =>
+    onServer(function* () {
+      const [{ call, remove, run, start }, root] = [yield* machine(), yield* temporaryDirectory]
+      const line = (id: string) => `node lin-kv --nodes 3 --node ${id} --data-dir ${root}/data`
+      const up = (id: string) => start(line(id), id)
+      const write = (id: string, value: number) => call(`${id} write {"key":1,"value":${value}}`)
+      const read = (id: string) => call(`${id} read {"key":1}`, /error 20/)
+      const empty = (id: string) => rmSync(`${root}/data/${id}`, { recursive: true, force: true })
+      const restore = (id: string) => (empty(id), cpSync(`${root}/backup`, `${root}/data/${id}`, { recursive: true }))
+      const replace = (id: string) => (empty(id), mkdirSync(`${root}/data/${id}/replaced`, { recursive: true }))
+      const nodes = yield* Effect.all({ n0: up("n0"), n1: up("n1"), n2: up("n2") }, { concurrency: "unbounded" })
+
+      yield* Effect.andThen(write("n2", 77), nodes.n2.stop)
+      cpSync(`${root}/data/n2`, `${root}/backup`, { recursive: true })
+      nodes.n2 = yield* up("n2")
+      yield* write("n2", 78)
+
+      yield* nodes.n2.stop
+      restore("n2")
+      assert.include((yield* run(line("n2"))).stderr, "lacks the data")
+      yield* Effect.andThen(write("n0", 79), write("n1", 80))
+      replace("n2")
+      nodes.n2 = yield* up("n2")
+      assert.include(yield* read("n2"), "80")
+
+      yield* Effect.forEach(Object.values(nodes), ({ stop }) => stop)
+      yield* remove
+      // The other nodes begin empty by mistake.
+      ;["n0", "n1"].forEach(empty)
+      restore("n2")
+      const fresh = yield* up("n0")
+      const before = everything(`${root}/data/n2`)
+      assert.include((yield* run(line("n2"))).stderr, "began in another cluster")
+      assert.deepStrictEqual(everything(`${root}/data/n2`), before)
+      yield* Effect.andThen(fresh.stop, remove)
+
+      ;["n0", "n2"].forEach(restore)
+      yield* Effect.forEach(["n2", "n0"], up)
+      assert.include((yield* run(line("n1"))).stderr, "have brought their data from an earlier cluster")
+      replace("n1")
+      yield* up("n1")
+      for (const id of ["n0", "n1", "n2"]) {
+        assert.include(yield* read(id), "77")
+      }
     })
   )
 
@@ -146,19 +269,6 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
         yield* next.stop
         assert.include((yield* run(inFolder("first"))).stderr, "lacks the data")
       })
-  )
-
-  it.live("takes a copy of its folder although a crash has emptied the name of its place", () =>
-    onServer(function* () {
-      const [{ call, start }, root] = [yield* machine(), yield* temporaryDirectory]
-      const inFolder = (name: string) => `node lin-kv --nodes 1 --node n0 --data-dir ${root}/${name}`
-      const first = yield* start(inFolder("first"), "n0")
-      yield* Effect.andThen(call(lin.write), first.stop)
-      writeFileSync(`${root}/first/n0/place`, "")
-      renameSync(`${root}/first`, `${root}/second`)
-      yield* start(inFolder("second"), "n0")
-      assert.include(yield* call(lin.read), "77")
-    })
   )
 
   it.live("starts beside the folder of a cluster of the same name on another server", () =>

@@ -120,7 +120,7 @@ describe.skipIf(!NatsServer.isInstalled)("a node whose name another process take
       const reported = /n0 starts without the data that it had in [^:]+:(.*?):/
       const started = yield* Effect.forEach(["usual", "usual/of a test", "other", "usual"], startIn)
       yield* fileSystem.makeDirectory(`${folder}/copy/n0`, { recursive: true })
-      for (const name of ["cluster", "place", ...globSync("*.log", { cwd: `${folder}/usual/n0` })]) {
+      for (const name of ["node.json", "journals.json", ...globSync("*.log", { cwd: `${folder}/usual/n0` })]) {
         yield* fileSystem.copyFile(`${folder}/usual/n0/${name}`, `${folder}/copy/n0/${name}`)
       }
       started.push(yield* startIn("copy"))

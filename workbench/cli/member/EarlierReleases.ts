@@ -1,0 +1,98 @@
+/** Reads what releases before 0.13.0 stored about a node: side files, keys on the server, and journals without a kind. */
+import { Effect, type FileSystem, Option, Schema } from "effect"
+import * as Os from "node:os"
+import { dirname, resolve } from "node:path"
+import { textOf } from "../../../src/services/storage/Files.ts"
+import * as LogReader from "../../../src/services/storage/LogReader.ts"
+import * as Bucket from "../../nats/Bucket.ts"
+import * as NatsCluster from "../../nats/NatsCluster.ts"
+import type { NodeRecord } from "./NodeRecord.ts"
+
+/** The server's record of a node. All its starts under earlier releases count as one. */
+export const recordOnServer = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName, node: string) {
+  const keys = yield* Bucket.open(NatsCluster.bucket(cluster, "record"), Schema.String)
+  const read = (key: string) => Effect.map(keys.read(`${key}/${node}`), (entry) => Option.getOrUndefined(entry)?.value)
+  const [place, isReplica, count] = yield* Effect.all([read("folder"), read("replica"), read("starts")])
+  const id = yield* NatsCluster.idOf(cluster)
+  const starts = [{ id: `${id}/${node}`, progress: 0 }]
+  const kind = isReplica === "true" ? "replica" : "local"
+  const record: NodeRecord | undefined =
+    place === undefined ? undefined : { cluster: id, servers: [], origin: null, place, kind, hasWrites: true, starts }
+  return { id, record, count: Number(count) || 0, hasKind: isReplica !== undefined }
+})
+
+/** The record of a node's folder. It lists the server's start if the side files show it to be the node's last folder. */
+export const recordOfFolder = Effect.fnUntraced(function* (
+  cluster: NatsCluster.ClusterName,
+  node: string,
+  folder: string,
+  hasLogs: boolean
+) {
+  const { count, hasKind, id, record } = yield* recordOnServer(cluster, node)
+  // A folder of 0.10.13 names no place, and a crash may have emptied a file.
+  const read = (name: string) => Effect.map(textOf(`${folder}/${name}`), (text) => Option.getOrNull(text) || undefined)
+  const [named, counted, created] = yield* Effect.all([read("place"), read("starts"), read("cluster")])
+  const [countedFor, starts] = counted?.split(" ") ?? []
+  const isAhead = countedFor === id && Number(starts) > count
+  const isInPlace = [placeOf(folder), named ?? record?.place].includes(record?.place)
+  // 0.11.0 recorded no kind, and recorded a place even if its node then failed to start.
+  if (record !== undefined && (hasLogs ? isAhead || isInPlace : !hasKind && named === record.place)) {
+    return record
+  }
+  const isOfOther = hasLogs && created !== undefined && created !== (yield* NatsCluster.createdAt(cluster))
+  return isOfOther ? ({ ...ofOtherCluster, cluster: created } satisfies NodeRecord) : undefined
+})
+
+const ofOtherCluster = { servers: [], origin: null, place: "", kind: "local", hasWrites: true, starts: [] } as const
+
+/** The machine and the directory of a node's folder. */
+export const placeOf = (folder: string): string => `${Os.hostname()}:${resolve(dirname(folder))}`
+
+/** The servers of the cluster that has this default directory. */
+export const serversOf = (directory: string): Effect.Effect<ReadonlyArray<string>, never, FileSystem.FileSystem> =>
+  Effect.map(textOf(`${directory}/servers`), (text) => Option.getOrElse(text, () => "").split(","))
+
+/** Tells a journal's kind by its first records. A file in another format, which a bridged program may write, has none. */
+export const inspect = Effect.fnUntraced(function* (
+  path: string
+): Effect.fn.Return<Pick<NodeRecord, "hasWrites" | "kind">, unknown, FileSystem.FileSystem> {
+  const { goodBytes, records } = yield* LogReader.read(path, enoughBytes)
+  const isLong = goodBytes >= enoughBytes
+  if (records.some(isOfRaft)) {
+    return { kind: "raft", hasWrites: isLong || records.some(hasCommand) }
+  }
+  // An empty journal has nothing that a peer could not give back.
+  return records.length === 0 || records.some(isOfReplica)
+    ? { kind: "replica", hasWrites: isLong || records.some(hasItem) }
+    : { kind: "local", hasWrites: true }
+}, Effect.option)
+
+/** Without writes, a journal never gets this long. */
+const enoughBytes = 1 << 20
+
+const { Any, Array: List, Int, Struct, Union } = Schema
+
+const isOfRaft = Schema.is(Struct({ nodeIds: List(Any), snapshot: Struct({ sessions: List(Any) }) }))
+
+/** The entry with which a leader begins its term has no request. */
+const hasCommand = Schema.is(
+  Union([
+    Struct({ entries: List(Any).check(Schema.makeFilter((all) => all.some(({ request }) => request !== undefined))) }),
+    Struct({ snapshot: Struct({ sessions: Schema.NonEmptyArray(Any) }) })
+  ])
+)
+
+const Items = Struct({ node: Schema.String, incarnation: Int, first: Int, items: List(Any) })
+
+/** A checkpoint counts the items of each current log in `version`, and those of each retired log beside its name. */
+const Checkpoint = Struct({
+  nodeIds: List(Any),
+  version: List(Int),
+  view: Struct({ retired: Schema.optionalKey(List(Schema.Tuple([Any, Any, Int]))) })
+})
+
+const isOfReplica = Schema.is(Union([Items, Checkpoint]))
+
+const hasItem = (record: unknown): boolean =>
+  isOfReplica(record) &&
+  ("items" in record || [...record.version, ...(record.view.retired ?? []).map(([, , count]) => count)].some(Boolean))

@@ -1,0 +1,60 @@
+/** Reads and writes the record in a node's folder, and sums up the folder's journals. */
+import { Effect, FileSystem, Option, Schema } from "effect"
+import { explain } from "../../../src/protocol/Text.ts"
+import { replaceFile } from "../../../src/services/storage/FileWrites.ts"
+import { textOf } from "../../../src/services/storage/Files.ts"
+import * as JournalList from "../../../src/services/storage/JournalList.ts"
+import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
+import type { Folder } from "./Admission.ts"
+import * as EarlierReleases from "./EarlierReleases.ts"
+import { Kind, type NodeRecord, Stored } from "./NodeRecord.ts"
+
+/** Reads a folder, which need not exist, and changes nothing. */
+export const read = Effect.fnUntraced(function* (
+  path: string
+): Effect.fn.Return<Folder & { readonly hasLogs: boolean }, CannotRun, FileSystem.FileSystem> {
+  const names = yield* namesIn(path)
+  const logs = names.filter((name) => name.endsWith(".log"))
+  const folder = { path, isMarked: names.includes("replaced"), hasLogs: logs.length > 0 }
+  if (!folder.hasLogs) {
+    return { ...folder, record: undefined, journals: undefined }
+  }
+  const list = Option.getOrUndefined(yield* Effect.mapError(JournalList.read(path), CannotRun.because))
+  const all = (yield* Effect.forEach(logs, (log) => {
+    const { hasWrites = false, kind = "unknown" } = list?.journals.find(({ name }) => `${name}.log` === log) ?? {}
+    return kind === "unknown"
+      ? EarlierReleases.inspect(`${path}/${log}`)
+      : Effect.succeedSome({ kind: kind === "log" ? "local" : kind, hasWrites })
+  })).flatMap(Option.toArray)
+  const kind = Kind.literals.find((each) => all.some((journal) => journal.kind === each))
+  const progress = list?.progress ?? 0
+  const record = yield* readRecord(path)
+  return {
+    ...folder,
+    record: record && {
+      ...record,
+      starts: [...record.starts.slice(0, -1), { id: record.starts.at(-1)!.id, progress }]
+    },
+    journals: kind && { kind, progress, hasWrites: all.some(({ hasWrites }) => hasWrites) }
+  }
+})
+
+/** Stores a record in a folder, synced and atomically. */
+export const write = (path: string, record: NodeRecord) =>
+  replaceFile(`${path}/node.json`, `${Schema.encodeSync(Text)(record)}\n`)
+
+/** The names in a folder. A folder that cannot be read has none. */
+export const namesIn = (path: string): Effect.Effect<ReadonlyArray<string>, never, FileSystem.FileSystem> =>
+  FileSystem.FileSystem.use((fileSystem) => Effect.orElseSucceed(fileSystem.readDirectory(path), () => []))
+
+const readRecord = Effect.fnUntraced(function* (path: string) {
+  const text = yield* textOf(`${path}/node.json`)
+  const wayOn = "If it is damaged, remove it, and the next start says how to continue"
+  return Option.isNone(text)
+    ? undefined
+    : yield* Effect.mapError(Schema.decodeEffect(Text)(text.value), (error) =>
+        cannotRun(`${path}/node.json cannot be read: ${explain(error)}. ${wayOn}`)
+      )
+})
+
+const Text = Schema.fromJsonString(Stored)

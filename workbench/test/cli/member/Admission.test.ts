@@ -1,0 +1,116 @@
+import { readFileSync } from "node:fs"
+import { assert, describe, it } from "@effect/vitest"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import { admit, type Facts, maxStarts, type Start } from "../../../cli/member/Admission.ts"
+import type { NodeRecord } from "../../../cli/member/NodeRecord.ts"
+import { type Design, design, search } from "../../support/cli/member/slips.ts"
+
+const raft = { kind: "raft", size: 3 } as const
+const replica = { kind: "replica", size: 3 } as const
+const single = { kind: "local", size: 1 } as const
+
+/** The sentence of the manual for each exception that the search may need. */
+const sentences: Record<string, string> = {
+  "the mark": "You have marked the folder as `replaced`",
+  "a write that was not reported": "The server learns of a write up to ten seconds late",
+  "a restored server": "The server and the folder were both restored",
+  "a lost server": "The server has lost its store",
+  "a replica refills": "A replica refills from a peer",
+  "a restored server knows other data": "a restored server remembers another folder",
+  "another origin": "Raft never mixes two origins"
+}
+
+describe("every sequence of six slips", () => {
+  const manual = readFileSync(`${import.meta.dirname}/../../../docs/clusters.md`, "utf8").replaceAll(/\s+/g, " ")
+
+  it.each([raft, replica, single, { kind: "replica", size: 1 } as const])(
+    "keeps the data of a node of the kind $kind among $size, except as the manual says",
+    (subject) => {
+      const { exceptions, violations } = search(subject, 6)
+      assert.deepStrictEqual([...violations], [])
+      assert.includeMembers([...exceptions.keys()], ["the mark", "a lost server"])
+      for (const exception of exceptions.keys()) {
+        assert.include(manual, sentences[exception] ?? exception)
+      }
+    }
+  )
+
+  const withFacts = (change: (facts: Facts) => Partial<Facts>): Partial<Design> => ({
+    admit: (facts) => admit({ ...facts, ...change(facts) })
+  })
+  const withStarts = (change: (start: NodeRecord["starts"][number]) => typeof start) =>
+    withFacts(({ folder, recorded }) => ({
+      recorded: recorded && { ...recorded, starts: recorded.starts.map(change) },
+      folder: { ...folder, record: folder.record && { ...folder.record, starts: folder.record.starts.map(change) } }
+    }))
+  const [losing, lockingOut] = ["a node starts without acknowledged data", "the newest folder cannot start"]
+
+  it.each([
+    [
+      "writes the server's record first",
+      single,
+      lockingOut,
+      { steps: ["origin", "journal", "server", "folder", "mark"] }
+    ],
+    ["counts only starts", raft, losing, withStarts(({ id }) => ({ id, progress: 0 }))],
+    ["lets a replica start without a peer", replica, losing, withFacts(() => ({ isPeerUp: true }))],
+    [
+      "ignores origins",
+      raft,
+      "Raft mixes two origins",
+      withFacts(({ cluster }) => ({ cluster: { ...cluster, origin: undefined } }))
+    ],
+    [
+      "knows a folder only on its host",
+      single,
+      lockingOut,
+      withFacts(({ folder, recorded }) =>
+        folder.record?.place === recorded?.place ? {} : { folder: { ...folder, record: undefined } }
+      )
+    ],
+    ["keeps only the last start", single, lockingOut, { admit: (facts: Facts) => ({ ...admit(facts), starts: [] }) }]
+  ] as const)("fails a design that %s", (_, subject, violation, mistake) => {
+    assert.include([...search(subject, 6, { ...design, ...mistake }).violations.keys()], violation)
+  })
+})
+
+const record = (starts: NodeRecord["starts"], origin: string | null = "c"): NodeRecord => ({
+  cluster: "c",
+  servers: [],
+  place: "here",
+  kind: "raft",
+  hasWrites: true,
+  origin,
+  starts
+})
+const admitted = (own: NodeRecord, recorded: NodeRecord | undefined, origin: string | undefined) =>
+  admit({
+    node: NodeId.make("n0"),
+    cluster: { id: "c", size: 3, origin },
+    recorded,
+    isPeerUp: false,
+    folder: { path: "n0", isMarked: false, record: own, journals: { kind: "raft", hasWrites: true, progress: 0 } }
+  }) as Start
+
+describe("a folder's record", () => {
+  it("stays bounded, and keeps the server's start however many later starts crash", () => {
+    const recorded = record([{ id: "first", progress: 0 }])
+    let own = recorded
+    for (let count = 0; count < maxStarts + 10; count++) {
+      const { isKnown, starts } = admitted(own, recorded, "c")
+      assert.isTrue(isKnown)
+      own = record([...starts, { id: String(count), progress: 0 }])
+    }
+    assert.lengthOf(own.starts, maxStarts + 1)
+  })
+
+  it.each([
+    { origin: undefined, isKnown: false, taken: null },
+    { origin: undefined, isKnown: true, taken: "c" },
+    { origin: "c", isKnown: false, taken: "c" },
+    { origin: "other", isKnown: false, taken: "other" }
+  ])("of unknown origin fits a cluster of the origin $origin, and takes $taken", ({ isKnown, origin, taken }) => {
+    const own = record([{ id: "old", progress: 0 }], null)
+    assert.deepInclude(admitted(own, isKnown ? own : undefined, origin), { _tag: "Start", origin: taken })
+  })
+})
