@@ -6,6 +6,7 @@ import { Array, Effect, Equal, FileSystem, Latch, Option, Ref, type Scope, Semap
 import * as FoldNames from "./FoldNames.ts"
 import * as JournalList from "./JournalList.ts"
 import { type Opened, type StorageLog, withMethods } from "./LogFile.ts"
+import * as LogReader from "./LogReader.ts"
 import { StorageError } from "./StorageError.ts"
 
 export interface JournalKeeper {
@@ -127,8 +128,10 @@ const withFilesIn = Effect.fnUntraced(function* (folder: string, stored: Option.
     Effect.succeed([])
   )
   const entryOf = Effect.fnUntraced(function* (name: string) {
-    const { size } = yield* fileSystem.stat(`${folder}/${name}.log`)
-    return { name, ...unlisted, hasWrites: size > 0, isOpenedAtStart: Option.isNone(stored) }
+    // A program may keep a file of text, such as `debug.log`, beside its journals.
+    const beginning = yield* Effect.option(LogReader.read(`${folder}/${name}.log`, 1))
+    const hasWrites = Option.exists(beginning, ({ records }) => records.length > 0)
+    return { name, ...unlisted, hasWrites, isOpenedAtStart: Option.isNone(stored) }
   })
   const names = files.filter((file) => file.endsWith(".log")).map((file) => file.slice(0, -".log".length))
   const entries = yield* Effect.forEach(names.toSorted(), (name) => {

@@ -15,7 +15,7 @@ export const Entry = Schema.Struct({
   name: Schema.String,
   /** A `log` belongs to no fold. The kind is `unknown` until a release that keeps this list has opened the file. */
   kind: Schema.Literals(["raft", "replica", "local", "log", "unknown"]),
-  /** Whether the log has a command or an item. For the kind `unknown`, it only says that the file is not empty. */
+  /** Whether the log has a command or an item. For the kind `unknown`, it only says that the file has a record. */
   hasWrites: Schema.Boolean,
   /** Whether the last accepted start had opened the log by the time that it answered `init`. */
   isOpenedAtStart: Schema.Boolean,
