@@ -84,22 +84,27 @@ export const ofStore: Suspect = (workload, history, options) => {
 /**
  * A first read is further from zero than the additions so far and one more can take it. The final reads must be wrong
  * by that much, or by the sum of all first reads, if each node has kept only its own total.
+ *
+ * A node that counts each addition k times is wrong by k - 1 times their sum. Its first reads could account for k + 1
+ * times the additions before them, which is less for every k from 2 on if those are less than a third of the sum.
  */
 export const ofCounter: Suspect = (_, history, options) => {
   const firsts = new Map<string, { readonly total: number; readonly added: number }>()
-  let added = 0
+  let [added, sum] = [0, 0]
   for (const operation of clientOperations(history)) {
     const { f, type, value } = operation
     if (Predicate.isNumber(value) && type === (f === "add" ? "invoke" : "ok")) {
       if (f === "add") {
         added += Math.abs(value)
+        sum += value
       } else {
         getOrInsert(firsts, nodeName(operation, options), () => ({ total: value, added }))
       }
     }
   }
   const [node, first] = [...firsts].find(([, { added, total }]) => Math.abs(total) > added + maxAddition) ?? []
-  if (node === undefined || first === undefined) {
+  const early = Numbers.sumAll(Array.from(firsts.values(), ({ added }) => added))
+  if (node === undefined || first === undefined || 3 * early >= Math.abs(sum)) {
     return undefined
   }
   const starts = [-1, 1].flatMap((sign) => [

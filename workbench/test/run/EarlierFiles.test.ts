@@ -12,8 +12,8 @@ import { removeAll, write } from "../support/world/guests/programs.ts"
 
 afterAll(removeAll)
 
-const optionsOf = (seed: number) =>
-  TestOptions.make({ nodeCount: 1, concurrency: 2, rate: 200, timeLimit: "2 seconds", seed: String(seed) })
+const optionsOf = (seed: number, timeLimit = "2 seconds") =>
+  TestOptions.make({ nodeCount: 1, concurrency: 2, rate: 200, timeLimit, seed: String(seed) })
 
 const right = readFileSync(programNamed("single-node"), "utf8").replace(
   'from "../',
@@ -21,10 +21,16 @@ const right = readFileSync(programNamed("single-node"), "utf8").replace(
 )
 
 /** Runs the right node after some `earlier` requests. An `edit` of its source makes it wrong. */
-const run = (workload: WorkloadName, seed: number, earlier: ReadonlyArray<unknown>, [old, edited] = ["", ""]) => {
+const run = (
+  workload: WorkloadName,
+  seed: number,
+  earlier: ReadonlyArray<unknown>,
+  [old, edited] = ["", ""],
+  timeLimit?: string
+) => {
   assert.include(right, old)
   const source = `${right.replace(old, edited)}\nserve("${workload}", () => {}, ${JSON.stringify(earlier)})`
-  return InProcessTest.run({ program: write({ "node.mjs": source }) }, workloads[workload], optionsOf(seed))
+  return InProcessTest.run({ program: write({ "node.mjs": source }) }, workloads[workload], optionsOf(seed, timeLimit))
 }
 
 const requestsOf = ({ journal }: TestRecord) =>
@@ -71,6 +77,17 @@ type Case = readonly [mistake: string, WorkloadName, old: string, edited: string
 const lists = "[[], [], new Map(), {}]"
 
 describe("a wrong node on real files", () => {
+  it.effect.each(["g-counter", "pn-counter"].flatMap((workload) => [2, 4, 20].map((times) => ({ times, workload }))))(
+    "keeps its verdict in a short $workload if it counts each addition $times times",
+    ({ times, workload }) =>
+      Effect.gen(function* () {
+        for (let seed = 1; seed <= 20; seed++) {
+          const record = yield* run(workload, seed, [], ["sum += delta", `sum += ${times} * delta`], "30 millis")
+          assert.notStrictEqual(outcomeOf(workload, seed, record), "no verdict", `seed ${seed}`)
+        }
+      })
+  )
+
   it.effect.each<Case>([
     ["begins with placeholders", "broadcast", lists, "[Array(10).fill(1000), [], new Map(), {}]"],
     ["begins with negative placeholders", "g-set", lists, "[[], [-1, -2], new Map(), {}]"],
