@@ -6,7 +6,8 @@
  */
 import type * as Verdict from "../checkers/Verdict.ts"
 import { found } from "../checkers/findings/Finding.ts"
-import { linearize, type SearchResult } from "../checkers/linearizability/Linearizability.ts"
+import { linearize } from "../checkers/linearizability/Linearizability.ts"
+import { refutation } from "../checkers/linearizability/refutation.ts"
 import type { SequentialObject } from "../checkers/linearizability/SequentialObject.ts"
 import * as CustomWorkload from "./CustomWorkload.ts"
 import type { Generator, Invocation, Workload } from "./Workload.ts"
@@ -32,16 +33,19 @@ export const make = <State, Op extends CustomWorkload.CustomInvocation, Output>(
   CustomWorkload.make({
     ...clients,
     check: (operations) =>
-      [...Map.groupBy(operations, ({ input }) => key(input))].flatMap(([name, all]) =>
-        explain(name, linearize(object, all))
-      )
+      [...Map.groupBy(operations, ({ input }) => key(input))].flatMap(([name, all]) => judge(name, object, all))
   })
 
-/** Names the operation that fits nowhere, and for each possible state of the object the operation that led to it. */
-const explain = <State, Op extends CustomWorkload.CustomInvocation, Output>(
+/**
+ * Judges one object. The proof has the operation that fits nowhere, the operation that led to each possible state, and
+ * those without which the rest would be linearizable.
+ */
+const judge = <State, Op extends CustomWorkload.CustomInvocation, Output>(
   name: string,
-  outcome: SearchResult<State, CustomWorkload.CustomOperation<Op, Output>>
+  object: SequentialObject<State, Op, Output>,
+  all: ReadonlyArray<CustomWorkload.CustomOperation<Op, Output>>
 ): ReadonlyArray<Verdict.Anomaly> => {
+  const outcome = linearize(object, all)
   if (outcome.verdict === "linearizable") {
     return []
   }
@@ -51,7 +55,9 @@ const explain = <State, Op extends CustomWorkload.CustomInvocation, Output>(
   const { misfit, possible } = outcome
   const { ended, input } = misfit
   const states = possible.map(({ state }) => state)
-  const shown = [...possible.slice(0, 3).flatMap(({ order }) => order.slice(-1)), misfit]
+  const last = [...new Set(possible.slice(0, 3).flatMap(({ order }) => order.slice(-1))), misfit]
+  const shown =
+    refutation(object, { misfit, shown: last, operations: all }) ?? all.filter(({ began }) => began < ended!.at)
   const facts = { object: name, f: input.f, input: input.value, output: ended?.output, entry: ended!.at, states }
   const operations = [...new Set(shown.flatMap(({ entries }) => entries))].toSorted((a, b) => a.index - b.index)
   return [found({ kind: "nonlinearizable-object", ...facts }, operations)]
