@@ -12,7 +12,7 @@ import { chainTo } from "./Knowledge.ts"
 import type { Proof } from "./Proof.ts"
 import * as Reactions from "./Reactions.ts"
 import * as Stores from "./Stores.ts"
-import { aroundGap, lastCallBefore, openCallOf } from "./Suspects.ts"
+import { aroundGap, lastCallBefore, openCallOf, quorumBefore } from "./Suspects.ts"
 import type { Trail } from "./Trails.ts"
 
 /** An event, the reply that shares its row, and the later rows that are folded into it. */
@@ -122,7 +122,7 @@ const pinnedOf = (run: Run, { cited, proof, repeated, suspects, trails }: Subjec
   const requests = [...proof.requests, ...suspects.slice(0, 1), ...repeated.slice(0, 1)]
   const replies = requests.flatMap((each) => run.trace.replyTo(each) ?? [])
   const missed = proof.isSmall ? [] : Stores.missedWrites(run, proof)
-  const lastCalls = proof.wrong.flatMap((each) => lastCallBefore(run, each))
+  const lastCalls = proof.wrong.flatMap((each) => [...lastCallBefore(run, each), ...quorumBefore(run, each)])
   const failed = proof.blamed.filter(({ completion }) => completion?.type !== "ok").slice(0, 1)
   const open = failed.flatMap(run.requestsOf).flatMap((request) => openCallOf(run, request))
   const gaps = trails.slice(-1).flatMap((trail) => aroundGap(run, trail))

@@ -247,3 +247,30 @@ describe("the log of a process", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 })
+
+describe("the steps of a quorum read", () => {
+  it.each([2, 4, 8])(
+    "show all %i replies that came before the answer, although earlier writes fill the room",
+    (count) => {
+      const { ask, call, explain } = script("lin-kv")
+      const peers = Array.from({ length: count }, (_, at) => `n${at + 1}`)
+      const round = (type: string) => () =>
+        peers.forEach((peer) => ask("n0", peer, { type }, { type: `${type}_ok`, stamp: peer }))
+      const writes = [1, 2, 3, 4, 5, 6].map((value) =>
+        call(0, { type: "write", key: 0, value }, [0, value], {}, [0, value], {}, round(`keep${value}`))
+      )
+      for (let other = 0; other < 12; other++) {
+        call(1, { type: "write", key: 1, value: 0 }, [1, 0], {})
+      }
+      const read = call(0, { type: "read", key: 0 }, [0, null], { value: 1 }, [0, 1], {}, round("ask"))
+      const facts = { key: 0, f: "read", value: 1, isRefused: false, held: [[6]], before: 6, isShort: false }
+      const { messages } = explain({ kind: "nonlinearizable", ...facts, entry: read.index }, [...writes, read], {
+        nodeCount: count + 1
+      })
+      assert.deepStrictEqual(
+        messages.flatMap(({ message }) => (message.body.type === "ask_ok" ? message.src : [])),
+        peers
+      )
+    }
+  )
+})
