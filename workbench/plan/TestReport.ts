@@ -207,6 +207,17 @@ export const Line = fromText(Stored)
 
 export const encode = Schema.encodeSync(Line)
 
+/** A line of JSON beside those of reports: what was run, as far as that is known, and `error` in place of the results. */
+export const lineWithoutVerdict = (
+  error: string,
+  { challenge, log, seed, stored, strategy, workload }: Unjudged = {}
+): string => JSON.stringify({ challenge, workload, strategy, seed, valid: null, error, log, stored })
+
+interface Unjudged extends Partial<Pick<TestReport, "challenge" | "seed" | "strategy" | "workload">> {
+  readonly log?: ReadonlyArray<string>
+  readonly stored?: string | undefined
+}
+
 /** The plan from which the test can be run again; `undefined` if glomers did not run it. */
 export const planOf = (report: TestReport): TestPlan | undefined => {
   const { challenge, limits, nodes, options, seed, strict, workload } = report
@@ -317,19 +328,9 @@ export class RunFailed extends Schema.TaggedError<RunFailed>()("RunFailed", {
     return [`${subject(this)}, seed ${this.seed}: ${this.message}`, ...this.logLines, ...run].join("\n")
   }
 
-  /** The failure as a line of JSON, beside those of reports: what was run, and `error` in place of the results. */
+  /** The failure as a line of JSON. */
   get line(): string {
-    const { challenge, log, message: error, seed, strategy, workload } = this
-    return JSON.stringify({
-      challenge,
-      workload,
-      strategy,
-      seed,
-      valid: null,
-      error,
-      log,
-      stored: this.remains?.stored
-    })
+    return lineWithoutVerdict(this.message, { ...this, stored: this.remains?.stored })
   }
 
   /** The last lines that the node logged, under a heading, the reported races, and how to find the line of a crash. */

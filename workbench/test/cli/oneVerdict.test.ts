@@ -155,9 +155,23 @@ layer(NodeServices.layer, { excludeTestServices: true })(
         const replay = yield* glomers("replay", `${store}/latest`, "--out", store)
         const pinpoint = yield* glomers("pinpoint", `${store}/latest`)
         assert.deepStrictEqual(
-          [test, check, asJson, replay, pinpoint].map(({ code, stdout }) => [code, stdout]),
-          Array.from({ length: 5 }, () => [2, ""])
+          [test, check, replay, pinpoint].map(({ code, stdout }) => [code, stdout]),
+          Array.from({ length: 4 }, () => [2, ""])
         )
+        const asLine = yield* glomers(
+          "test",
+          "1",
+          "--bin",
+          program,
+          "--simulated",
+          "--strict",
+          "--out",
+          store,
+          "--json"
+        )
+        const [tested, checked] = [asLine, asJson].map(({ stdout }) => JSON.parse(stdout))
+        assert.deepStrictEqual([asLine.code, asJson.code, tested.valid], [2, 2, null])
+        assert.deepStrictEqual({ ...checked, stored: tested.stored }, tested)
         assert.match(check.stderr, /: no verdict\n +node-failed: n0 /)
         assert.include(pinpoint.stderr, "has no verdict")
         const { report } = yield* StoredRun.open(`${store}/latest`)
@@ -165,6 +179,18 @@ layer(NodeServices.layer, { excludeTestServices: true })(
         assert.strictEqual(ReportPage.summary(report!, { files: [] }).verdict, "no verdict")
         assert.strictEqual(yield* served(store), "no verdict")
       }).pipe(Effect.scoped)
+    )
+
+    it.effect.each([[["test", "1", "--bin", "./missing"]], [["test", "missing"]], [["check", "missing"]]])(
+      "print the error of %j as JSON too",
+      ([command]) =>
+        Effect.gen(function* () {
+          const { code, stderr, stdout } = yield* invoke([...command, "--json"])
+          const { error, valid } = JSON.parse(stdout)
+          assert.deepStrictEqual([code, valid], [2, null])
+          assert.include(error, "missing")
+          assert.include(stderr, error)
+        })
     )
 
     it.effect("show, but do not repeat, a stored run of built-in nodes with a workload that they lack", () =>

@@ -1,5 +1,6 @@
 /** `glomers check`: judges a stored run and prints the verdict. */
 import { Console, Effect, Option, Path, Struct } from "effect"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { singleRegister } from "../../../checkers/LinKvChecker.ts"
 import type { Validity } from "../../../checkers/Verdict.ts"
 import { cannotRun, Invalid } from "../../../plan/CannotRun.ts"
@@ -10,12 +11,14 @@ import * as MaelstromResults from "../../../stored-runs/MaelstromResults.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
+import { failureOf } from "../../../world/hosts/NodeHost.ts"
 import type { Input } from "../../command-flags/CommonFlags.ts"
 import { nodeNames } from "../../command-flags/nodeNames.ts"
 import * as IgnoredFlags from "../../output/IgnoredFlags.ts"
 import { judgeStored } from "../../inspecting/judgeStored.ts"
 import { openRun } from "../../inspecting/openRun.ts"
 import { remark } from "../../output/Output.ts"
+import { withErrorLine } from "../../output/withErrorLine.ts"
 import type { parameters } from "./command.ts"
 
 /**
@@ -23,13 +26,14 @@ import type { parameters } from "./command.ts"
  * verdict.
  */
 export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<typeof parameters>) {
-  const run = yield* openRun(input.run)
+  const run = yield* openRun(input.run).pipe(withErrorLine(input.json))
   const { hasLimits, isText, options, report, settings, uncheckedLimits } = yield* judgeStored(run, {
     ...input,
     nodeNames: yield* nodeNames(input)
-  })
+  }).pipe(withErrorLine(input.json))
   const { assumed, key, lacking = "does not say with which flags it was run" } = settings
   if (TestReport.verdict(report) === "no verdict") {
+    yield* input.json ? Effect.flatMap(lineOfFailure(run, report), Console.log) : Effect.void
     return yield* cannotRun(FailureText.details(report).trimEnd())
   }
   yield* IgnoredFlags.ofCheck({ ...report, hasLimits, areNodesUnknown: options.areNodesUnknown === true })
@@ -52,6 +56,18 @@ export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<ty
     yield* Console.log([...(details === "" ? [] : [details, ""]), table].join("\n"))
   }
   return yield* report.valid ? Effect.void : new Invalid()
+})
+
+/** The line of JSON that `test` prints for a run whose node has failed. */
+const lineOfFailure = Effect.fnUntraced(function* (run: StoredRun.StoredRun, report: TestReport.TestReport) {
+  const { finding, message } = report.anomalies.find(({ name }) => name === "node-failed")!
+  const [error = ""] = `${message}`.split("\n")
+  // Old runs have no findings.
+  const failure =
+    finding?.kind === "node-failed"
+      ? failureOf(NodeId.make(finding.node), finding.problem, yield* StoredRun.endOfLog(run, finding.node))
+      : { message: error, log: [] }
+  return TestReport.lineWithoutVerdict(failure.message, { ...report, log: failure.log, stored: run.folder })
 })
 
 /** The figures of a workload are its latencies, which would all be zero for a `history.txt`, since it has no times. */
