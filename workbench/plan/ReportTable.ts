@@ -1,4 +1,5 @@
 /** The table of runs, with a row for each, and the titles and key figures of runs. */
+import { Predicate } from "effect"
 import * as Figures from "../run/Figures.ts"
 import { strategyOf, subject, type TestPlan } from "./TestPlan.ts"
 import { RunFailed, type TestReport, verdict } from "./TestReport.ts"
@@ -33,7 +34,7 @@ export const row = (outcome: TestReport | RunFailed): ReadonlyArray<string> => [
     ? ["no verdict", ...header.slice(3).map(() => "-")]
     : [
         verdictWithWarnings(outcome),
-        ...allFigures(Figures.figures(outcome.workload, outcome.results), outcome.limits).map(({ text }) => text),
+        ...allFigures(measured(outcome), outcome.limits).map(({ text }) => text),
         (outcome.wallMillis / 1000).toFixed(2)
       ])
 ]
@@ -65,8 +66,28 @@ export interface Figure {
 }
 
 /** The key figures of a run, except the figures that its workload lacks. */
-export const figures = (report: Pick<TestReport, "limits" | "results" | "workload">): ReadonlyArray<Figure> =>
-  keyFigures(Figures.figures(report.workload, report.results), report.limits)
+export const figures = (report: Judged & Pick<TestReport, "limits">): ReadonlyArray<Figure> =>
+  keyFigures(measured(report), report.limits)
+
+type Judged = Pick<TestReport, "results" | "workload"> &
+  Record<"anomalies" | "warnings", ReadonlyArray<{ readonly name: string }>>
+
+/** The figures of a run. A run in which a node lacks a value has no latency until all nodes show each value. */
+export const measured = (report: Judged): Figures.Figures => {
+  const { anomalies, results, warnings, workload } = report
+  const isMissing =
+    lostValuesOf(report).length > 0 || [...anomalies, ...warnings].some(({ name }) => ofMissingValues.has(name))
+  return { ...Figures.figures(workload, results), ...(isMissing && { stableLatencyMillis: undefined }) }
+}
+
+/** The findings about a value that a node lacks, although the last read of all has it. */
+const ofMissingValues: ReadonlySet<string> = new Set(["forgotten", "final-reads-disagree"])
+
+/** Only the checker of sets lists its lost values. */
+export const lostValuesOf = ({ results: { workload } }: Pick<TestReport, "results">): ReadonlyArray<string | number> =>
+  Predicate.hasProperty(workload, "lost") && Array.isArray(workload.lost)
+    ? workload.lost.filter((value) => Predicate.isNumber(value) || Predicate.isString(value))
+    : []
 
 /** The key figures of a run whose workload may be unknown here. */
 export const keyFigures = (measured: Figures.Figures, limits: TestReport["limits"]): ReadonlyArray<Figure> =>
@@ -96,7 +117,10 @@ const allFigures = (measured: Figures.Figures, limits: TestReport["limits"]) => 
   const { okFraction, serverMessagesPerOperation, stableLatencyMillis } = measured
   const figure = (name: string, unit: Figure["unit"], value: number | undefined, limit?: Figures.LimitId) => {
     const checked = limits.find(({ id }) => id === limit)
-    const text = checked === undefined ? number(value) : `${number(value)} ${checked.ok ? "<" : "≥"} ${checked.limit}`
+    const text =
+      checked === undefined || (value === undefined && checked.measured !== undefined)
+        ? number(value)
+        : `${number(value)} ${checked.ok ? "<" : "≥"} ${checked.limit}`
     return { name, value, unit, text, ...(checked !== undefined && { limit: checked.limit }) }
   }
   return [

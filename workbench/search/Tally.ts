@@ -10,7 +10,6 @@ import * as EvidenceText from "../explain/EvidenceText.ts"
 import * as ReportTable from "../plan/ReportTable.ts"
 import { isSimulated, type TestPlan, withSeed } from "../plan/TestPlan.ts"
 import { problemsOf, RunFailed, type TestReport, untested, verdict } from "../plan/TestReport.ts"
-import * as Figures from "../run/Figures.ts"
 import { type CannotRun, cannotRun } from "../plan/CannotRun.ts"
 import { execute, reportOf } from "../plan/execute.ts"
 import { isJudged, isUnknown, isValid, type RunOutcome } from "../plan/RunOutcome.ts"
@@ -185,8 +184,8 @@ export const ranges = ({ figures }: Tally): ReadonlyArray<string> =>
     return sorted.length === 0 ? [] : [`${short} ${sorted[0]![0]} to ${sorted.at(-1)![0]}`]
   })
 
-const figures = ({ options, results, workload }: TestReport): ReadonlyArray<readonly [name: string, value: number]> => {
-  const measured = Figures.figures(workload, results)
+const figures = (report: TestReport): ReadonlyArray<readonly [name: string, value: number]> => {
+  const measured = ReportTable.measured(report)
   const { okFraction, operationLatencyMillis, serverMessagesPerOperation, stableLatencyMillis } = measured
   const latencies: ReadonlyArray<readonly [string, number | undefined]> = [
     [medianLatency, stableLatencyMillis?.median],
@@ -200,7 +199,7 @@ const figures = ({ options, results, workload }: TestReport): ReadonlyArray<read
     [messagesPerOperation, serverMessagesPerOperation],
     [availability, okFraction],
     // Messages with random priorities have no latencies.
-    ...(options?.changePoints === undefined ? latencies : [])
+    ...(report.options?.changePoints === undefined ? latencies : [])
   ]
   return named.flatMap(([name, value]) => (value === undefined || !Number.isFinite(value) ? [] : [[name, value]]))
 }

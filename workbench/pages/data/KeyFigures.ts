@@ -21,12 +21,11 @@ export const make = (data: PageData): ReadonlyArray<KeyFigure> => {
   const requests = operations.outcome
   const { info: unanswered, ok = [] } = Object.groupBy(requests, (outcome) => outcome)
   const isPerfect = ok.length === requests.length
-  const isMissing = missing > 0 || summary.lostValues !== undefined
   return [
     isComplete && { value: String(all), meaning: "values, and every node has them all" },
     missing > 0 && part(missing, all, "values are missing on at least one node"),
-    ...meaningful(summary.figures, nodeCount, isMissing)
-      .filter(({ name }) => name in meanings)
+    ...meaningful(summary.figures, nodeCount)
+      .filter(({ name, unit }) => name in meanings && (unit !== "ms" || missing === 0))
       .map(measured),
     losses.count > 0 && part(losses.count, losses.of, "messages between servers were lost"),
     isPerfect && ok.length > 0 && { value: "All", of: String(ok.length), meaning: "requests were answered" },
@@ -35,16 +34,9 @@ export const make = (data: PageData): ReadonlyArray<KeyFigure> => {
   ].filter((figure) => figure !== false)
 }
 
-/**
- * The figures that pages show for a run. A single node sends no messages to other nodes. Latencies leave out a value
- * that `isMissing` on a node, because it never is in every answer.
- */
-export const meaningful = (
-  figures: ReadonlyArray<Figure>,
-  nodeCount: number | null,
-  isMissing: boolean
-): ReadonlyArray<Figure> =>
-  figures.filter(({ unit }) => (unit === "messages" ? nodeCount !== 1 : unit !== "ms" || !isMissing))
+/** The figures that pages show for a run. A single node sends no messages to other nodes. */
+export const meaningful = (figures: ReadonlyArray<Figure>, nodeCount: number | null): ReadonlyArray<Figure> =>
+  figures.filter(({ unit }) => unit !== "messages" || nodeCount !== 1)
 
 const part = (count: number, of: number, meaning: string): KeyFigure => ({
   value: String(count),

@@ -1,5 +1,4 @@
 /** Summarises the report of a run for its page. */
-import { Predicate } from "effect"
 import { find } from "../../../src/challenges/registry.ts"
 import { truncate } from "../../data/DisplayText.ts"
 import { flagsOfNodes, flagsOfOptions, testOptions } from "../../plan/test-flags/TestFlags.ts"
@@ -22,7 +21,7 @@ export const summary = (
 ): PageData.Summary => {
   const { challenge, nodes, options, seed, smallest, strategy, traffic, workload } = report
   const { again } = surroundings
-  const lostValues = lostValuesOf(report)
+  const lostValues = ReportTable.lostValuesOf(report)
   const plane = lostValues.length === 0 ? planeOf(report) : undefined
   // A run that fails needs no warning that it might have missed a limit too.
   const unchecked = report.valid ? OfficialLimits.remarksOnStored(TestReport.planOf(report)) : []
@@ -54,14 +53,6 @@ export const summary = (
 
 /** Matches a command that ends with the folder of a smallest run, which may be in quotes. */
 const ofSmallest = new RegExp(`/${TestReport.smallestFolder}'?$`)
-
-/** Only the checker of sets lists its lost values. */
-export const lostValuesOf = ({
-  results: { workload }
-}: Pick<TestReport.TestReport, "results">): ReadonlyArray<string | number> =>
-  Predicate.hasProperty(workload, "lost") && Array.isArray(workload.lost)
-    ? workload.lost.filter((value) => Predicate.isNumber(value) || Predicate.isString(value))
-    : []
 
 /** The flags that differ from those of the challenge, or from Maelstrom's defaults. Long values are shortened. */
 const changedFlags = ({ challenge, nodes, options, strict }: TestReport.TestReport): ReadonlyArray<string> => {

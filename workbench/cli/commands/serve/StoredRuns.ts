@@ -120,7 +120,7 @@ export const read = Effect.fnUntraced(function* (
       ...named,
       found,
       verdict: measured ? TestReport.verdict({ ...own.value, ...measured }) : valid ? "valid" : "invalid",
-      figures: measured ? figures(measured, { ...named, found }) : []
+      figures: measured ? figures({ ...measured, anomalies, warnings }, named) : []
     }
   }
   const names = yield* Effect.orElseSucceed(fileSystem.readDirectory(folder), () => [])
@@ -142,18 +142,13 @@ export const read = Effect.fnUntraced(function* (
   return {
     ...ofMaelstrom,
     verdict: TestReport.verdict({ limits, results, valid }),
-    figures: figures({ workload, results, limits }, ofMaelstrom)
+    figures: figures({ workload, results, limits, anomalies: [], warnings: [] }, ofMaelstrom)
   }
 })
 
 /** The figures that the report of a run shows too. */
-const figures = (report: Parameters<typeof ReportTable.figures>[0], { found, nodeCount }: ListedRun) => {
-  const isMissing = ReportPage.lostValuesOf(report).length > 0 || found.some((name) => ofMissingValues.has(name))
-  return KeyFigures.meaningful(ReportTable.figures(report), nodeCount, isMissing).map(Struct.pick(["name", "text"]))
-}
-
-/** The findings about a value that a node lacks, although the last read of all has it. */
-const ofMissingValues: ReadonlySet<string> = new Set(["forgotten", "final-reads-disagree"])
+const figures = (report: Parameters<typeof ReportTable.figures>[0], { nodeCount }: ListedRun) =>
+  KeyFigures.meaningful(ReportTable.figures(report), nodeCount).map(Struct.pick(["name", "text"]))
 
 /** The names of anomalies. Reports that name no format may have them under other keys. */
 const Found = Schema.optionalKey(
