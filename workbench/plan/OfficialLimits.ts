@@ -33,6 +33,13 @@ export const turnedOffBy = (
   return TestFlags.unofficial(options, challenge.flags) ?? (typedInShortRun && inShortRun(typedInShortRun))
 }
 
+/** Whether a shortened run lacks its limits only because a flag was typed with its official value. */
+export const wasTurnedOffByTyping = (challenge: Challenge, plan: TestPlan): boolean =>
+  plan.limits === null &&
+  challenge.limits !== undefined &&
+  isShortened(challenge, Duration.toSeconds(plan.options.timeLimit)) &&
+  (turnedOffBy(challenge, plan, {}) ?? searchOf(plan, {})) === undefined
+
 /** Whether a run of this many seconds is shorter than the official run. */
 export const isShortened = ({ flags }: Challenge, seconds: number): boolean => seconds < flags.timeLimit
 

@@ -44,7 +44,7 @@ const look = EditorView.theme({
 })
 
 /** Makes the editor. Tab moves the focus on, so keyboard users are not trapped. */
-export const make = ({ onChange, onRun }: { readonly onChange: () => void; readonly onRun: () => void }) => {
+export const make = (onChange: () => void) => {
   const extensions = [
     lineNumbers(),
     history(),
@@ -62,8 +62,6 @@ export const make = ({ onChange, onRun }: { readonly onChange: () => void; reado
       const isOwn = transactions.some((transaction) => transaction.annotation(Transaction.remote) !== true)
       return docChanged && isOwn ? onChange() : undefined
     }),
-    // The page names Ctrl on every system. On a Mac, "Mod" is Cmd.
-    keymap.of(["Ctrl-Enter", "Mod-Enter"].map((key) => ({ key, run: () => (onRun(), true) }))),
     keymap.of([...defaultKeymap, ...historyKeymap])
   ]
   const view = new EditorView({ extensions })

@@ -104,7 +104,7 @@ const keep = (): void => {
   }
 }
 
-export const editor = Editor.make({ onChange: keep, onRun: () => runProgram() })
+export const editor = Editor.make(keep)
 
 /** Replaces the whole program. This can be undone only until a reload, so a draft keeps the old text. */
 export const replaceProgram = (text: string): void => {
@@ -212,11 +212,11 @@ export const choose = (draft?: string): void => {
 }
 
 /**
- * Runs the program, with the test that the open form shows. A changed program gets the whole test: the few operations
+ * Runs the program, with the test that the form holds. A changed program gets the whole test: the few operations
  * that broke the old one prove nothing.
  */
 export const runProgram = (): void => {
-  const form = document.querySelector<HTMLFormElement>("#test[open] .is-changed")
+  const form = document.querySelector<HTMLFormElement>("#test .is-changed")
   if (form !== null) {
     return form.requestSubmit()
   }

@@ -172,6 +172,12 @@ const download = (): void => {
   Object.assign(document.createElement("a"), { href, download: savedName.peek() }).click()
 }
 
+/** Follows the text about a link, if this page is a file, as under `glomers learn`. */
+const onlyHere =
+  location.protocol === "file:"
+    ? " That address is a file, so it works only on this machine. To share your program, send the saved file and its command."
+    : ""
+
 /** Saves, shares, resets or replaces the program. */
 const More = () => {
   const copied = useSignal(false)
@@ -214,7 +220,7 @@ const More = () => {
           </button>{" "}
           <span role="status">
             {Session.link.value !== undefined &&
-              `${copied.value ? "The link is copied. " : ""}The address of this page has your program until your next edit.`}
+              `${copied.value ? "The link is copied. " : ""}The address of this page has your program until your next edit.${onlyHere}`}
           </span>
         </p>
         <p>
@@ -258,6 +264,19 @@ document.querySelector(".skip")!.addEventListener("click", (event) => {
   event.preventDefault()
   editor.dom.querySelector<HTMLElement>(".cm-content")!.focus()
 })
+
+// The page names Ctrl on every system, and a Mac also takes Cmd. The editor must not see these keys as a new line.
+addEventListener(
+  "keydown",
+  (event) => {
+    if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) {
+      event.preventDefault()
+      event.stopPropagation()
+      Session.runProgram()
+    }
+  },
+  { capture: true }
+)
 
 addEventListener("dragover", (event) => event.preventDefault())
 addEventListener("drop", (event) => {

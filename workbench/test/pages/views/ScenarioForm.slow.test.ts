@@ -138,10 +138,22 @@ describe.skipIf(browserPath === undefined)("the form of a test", () => {
       test("keeps a default that was typed, also for another challenge", each, "3d", {}, async (page) => {
         await field(page, "Latency, ms").pressSequentially("100")
         assert.strictEqual(await field(page, "Latency, ms").inputValue(), "100")
-        // In a short test, this flag would turn off the limits.
-        assert.notProperty(await shownIn(page), "latency")
+        assert.strictEqual((await shownIn(page))["latency"], "100")
         await menu(page, "Challenge").selectOption("3b")
         assert.strictEqual((await shownIn(page))["latency"] ?? "", await field(page, "Latency, ms").inputValue())
+      })
+
+      test("passes on defaults that were typed or chosen", each, "3b", { nodes: "a,b,d" }, async (page) => {
+        await field(page, "Nodes").fill("5")
+        await field(page, "Seconds").fill("1")
+        await menu(page, "Neighbours").selectOption("grid")
+        assert.deepInclude(await submit(page), { nodes: "a,b,d", "node-count": "5", topology: "grid" })
+      })
+
+      test("refuses the default latency beside --search pct", each, "3d", { search: "pct" }, async (page) => {
+        await field(page, "Latency, ms").fill("100")
+        await runIt(page)
+        await page.locator(refusal, { hasText: "expected it without --latency" }).waitFor({ timeout: 30_000 })
       })
 
       test("takes the default for a field that was emptied", each, "3d", { latency: "7" }, async (page) => {
@@ -206,7 +218,7 @@ describe.skipIf(browserPath === undefined)("the form of a test", () => {
           await field(page, name).click()
         }
         await menu(page, "Neighbours").selectOption("line")
-        await menu(page, "Neighbours").selectOption("grid")
+        await menu(page, "Neighbours").selectOption("")
         await menu(page, "Challenge").selectOption(to)
         assert.deepStrictEqual(await shownIn(page), {})
       })
@@ -235,10 +247,21 @@ describe.skipIf(browserPath === undefined)("the form of a test", () => {
       assert.notDeepEqual((await chosen("lin-kv"))[0], "your program")
     })
 
-    test("is also run by the button below the editor", forms[1], "3b", { "time-limit": "1" }, async (page) => {
-      await field(page, "Latency, ms").pressSequentially("12")
-      await page.locator("#run").click()
-      await page.locator(".terminal code", { hasText: "--latency 12" }).waitFor({ state: "attached", timeout: 30_000 })
-    })
+    for (const [how, run] of Object.entries({
+      "by the button below the editor": (page) => page.locator("#run").click(),
+      "once it is closed": async (page) => {
+        await page.getByText("How it is tested").first().click()
+        await page.locator("#run").click()
+      },
+      "by Ctrl + Enter outside the editor": (page) => page.locator("h1").press("Control+Enter")
+    })) {
+      test(`is also run ${how}`, forms[1], "3b", { "time-limit": "1" }, async (page) => {
+        await field(page, "Latency, ms").pressSequentially("12")
+        await run(page)
+        await page
+          .locator(".terminal code", { hasText: "--latency 12" })
+          .waitFor({ state: "attached", timeout: 30_000 })
+      })
+    }
   })
 })

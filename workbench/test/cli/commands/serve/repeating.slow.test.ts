@@ -69,6 +69,14 @@ describe.skipIf(browserPath === undefined)("a test that a page of glomers serve 
     }).pipe(Effect.scoped, Effect.provide(services))
   )
 
+  it.live("is the same test if a flag with its official value has turned off the limits", () =>
+    Effect.gen(function* () {
+      const { page } = yield* formAfter("3d --strategy hub-1000 --rate 100 --time-limit 2".split(" "))
+      yield* submit(page)
+      assert.strictEqual(yield* textOf(page, ".live .badge"), "✓ valid")
+    }).pipe(Effect.scoped, Effect.provide(services))
+  )
+
   it.live("shows the program of processes with its arguments, and does not shrink them", () =>
     Effect.gen(function* () {
       const program = asProcesses("sends-once")

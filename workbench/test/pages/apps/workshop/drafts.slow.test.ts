@@ -205,6 +205,7 @@ describe.skipIf(browserPath === undefined)("the workshop's editor", () => {
           await makeLink()
           await page.waitForFunction("navigator.clipboard.readText().then((text) => text === location.href)")
           await page.locator(".more", { hasText: "The link is copied." }).waitFor()
+          assert.match((await said())!, /works only on this machine\. .* send the saved file/)
           await leave()
           await page.locator(".more", { hasNotText: "link is copied" }).waitFor()
           assert.strictEqual(await said(), "")
