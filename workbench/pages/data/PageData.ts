@@ -141,14 +141,29 @@ export const shortText = (body: string): string => {
   return `${type} ${rest === "{}" ? "" : rest.length > 40 ? `${rest.slice(0, 39)}…` : rest}`
 }
 
-/** A search for messages as a regular expression: `=7` finds a value, anything else a text. */
-export const patternOf = (search: string): RegExp | undefined => {
+/**
+ * The indexes of the messages that match a search; undefined if it is empty. `=7` finds a value. Anything else finds a
+ * text, or a sender or receiver of that name.
+ */
+export const matching = (
+  { messages: { body, dest, src }, parties }: PageData,
+  search: string
+): ReadonlySet<number> | undefined => {
   const text = search.trim()
-  const escaped = text.replace(/^=/, "").replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)
-  return escaped === ""
-    ? undefined
-    : text.startsWith("=")
-      ? // Message ids are not values.
-        new RegExp(String.raw`(?<!"(?:msg_id|in_reply_to)")[:,[]"?${escaped}"?[\],}]`)
-      : new RegExp(escaped, "i")
+  const escaped = text
+    .replace(/^=/, "")
+    .replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)
+    // Steps print JSON with spaces, and bodies have none.
+    .replaceAll(/(?<=[,:]) /g, " ?")
+  if (escaped === "") {
+    return undefined
+  }
+  const pattern = text.startsWith("=")
+    ? // Message ids are not values.
+      new RegExp(String.raw`(?<!"(?:msg_id|in_reply_to)")[:,[]"?${escaped}"?[\],}]`)
+    : new RegExp(escaped, "i")
+  const party = parties.indexOf(text)
+  return new Set(
+    [...body.keys()].filter((index) => src[index] === party || dest[index] === party || pattern.test(body[index]!))
+  )
 }

@@ -5,7 +5,7 @@ import { truncate } from "../../../data/DisplayText.ts"
 import { maxOf } from "../../../data/Extremes.ts"
 import * as Replies from "../../../record/Replies.ts"
 import { draw } from "./draw.ts"
-import { bodyLength, lost, type PageData, patternOf } from "../../data/PageData.ts"
+import { bodyLength, lost, matching, type PageData } from "../../data/PageData.ts"
 import * as Scene from "./Scene.ts"
 import { perSecond } from "../../data/Series.ts"
 import { colours, highlighted, viewport } from "../../views/Viewport.ts"
@@ -22,10 +22,7 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
   const geometry = useComputed(() => ({ ...viewport.value, width: width.value }))
 
   /** The messages that match the search. */
-  const found = useComputed(() => {
-    const wanted = patternOf(search.value)
-    return wanted && new Set(data.messages.body.flatMap((body, index) => (wanted.test(body) ? [index] : [])))
-  })
+  const found = useComputed(() => matching(data, search.value))
   const isMarked = useComputed(() => {
     const [matching, ids, one] = [found.value, highlighted.value, chosen.value]
     const related = one === undefined ? undefined : new Set(exchange(data, one))
@@ -54,16 +51,17 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
 
   const move = (micros: number) => show(scene, viewport.value.from + micros, span())
   const zoom = (factor: number, at = viewport.value.from + span() / 2) => {
-    const zoomed = Math.min(Math.max(span() * factor, 50), scene.end)
+    const zoomed = Math.min(Math.max(span() * factor, 50), lengthOf(scene))
     show(scene, at - ((at - viewport.value.from) / span()) * zoomed, zoomed)
   }
-  const showAll = () => show(scene, 0, scene.end)
+  const showAll = () => show(scene, scene.start, lengthOf(scene))
   /** Selects the next or the previous message, among the found or highlighted messages if there are any. */
   const choose = (by: 1 | -1) => {
     const { id, sent } = data.messages
     const { from, to } = viewport.value
     const isWanted = (index: number) => found.value?.has(index) ?? highlighted.value?.has(id[index]!) ?? true
-    const firstShown = Scene.firstSince(scene, from)
+    // At the start of the run, a search also reaches the set-up.
+    const firstShown = found.value !== undefined && from <= 0 ? 0 : Scene.firstSince(scene, from)
     let next = (chosen.value ?? (by === 1 ? firstShown - 1 : firstShown)) + by
     while (sent[next] !== undefined && !isWanted(next)) {
       next += by
@@ -107,7 +105,7 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
       <div class="bar">
         <input
           type="search"
-          placeholder="Search messages: a text, or =7 for a value"
+          placeholder="Search messages: a text, a node, or =7 for a value"
           aria-label="Search messages"
           value={search.value}
           onInput={(event) => {
@@ -214,9 +212,11 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
 
 const span = (): number => viewport.value.to - viewport.value.from
 
+const lengthOf = ({ end, start }: Scene.Scene): number => end - start
+
 /** Shows a period of `length` microseconds. A period that extends beyond the run is moved into the run. */
-const show = ({ end }: Scene.Scene, begin: number, length: number): void => {
-  const from = Math.max(Math.min(begin, end - length), 0)
+const show = ({ end, start }: Scene.Scene, begin: number, length: number): void => {
+  const from = Math.max(Math.min(begin, end - length), start)
   viewport.value = { from, to: from + length }
 }
 
@@ -237,32 +237,36 @@ const Scrubber = ({
   readonly found: ReadonlySet<number> | undefined
 }) => {
   const { sent } = scene.messages
+  /** The share of the whole run that lies before a time. */
+  const share = (time: number) => (time - scene.start) / lengthOf(scene)
   const curve = useMemo(() => {
-    const rates = perSecond(sent, scene.end)
+    const rates = perSecond(sent.map(share), 1)
     const most = Math.max(...rates.map(([, rate]) => rate))
     return `M0 24${rates.map(([, rate], index) => `L${(width * index) / rates.length} ${24 - (rate / most) * 22}`).join("")}V24`
   }, [scene])
   const marks = useMemo(() => {
-    const at = new Set(Array.from(found ?? [], (index) => Math.round((sent[index]! / scene.end) * width)))
+    const at = new Set(Array.from(found ?? [], (index) => Math.round(share(sent[index]!) * width)))
     return Array.from(at, (x) => `M${x} 0v24`).join("")
   }, [scene, found])
   const { from, to } = viewport.value
-  const place = (time: number) => (time / scene.end) * 100
   return (
     <div class="scrubber">
       <svg viewBox={`0 0 ${width} 24`} preserveAspectRatio="none" aria-hidden="true">
         <path d={curve} />
         <path class="found" d={marks} />
       </svg>
-      <div class="window" style={{ left: `${place(from)}%`, width: `max(3px, ${place(to - from)}%)` }} />
+      <div
+        class="window"
+        style={{ left: `${share(from) * 100}%`, width: `max(3px, ${(share(to) - share(from)) * 100}%)` }}
+      />
       <input
         type="range"
         min="0"
         max="1000"
         aria-label="Time of the run that is shown"
-        value={((from + to) / 2 / scene.end) * 1000}
+        value={share((from + to) / 2) * 1000}
         onInput={(event) => {
-          const middle = (Number(event.currentTarget.value) / 1000) * scene.end
+          const middle = scene.start + (Number(event.currentTarget.value) / 1000) * lengthOf(scene)
           show(scene, middle - (to - from) / 2, to - from)
         }}
       />

@@ -17,6 +17,8 @@ export const make = ({ messages, operations, parties }: PageData) => {
     /** The latency with which lost messages are drawn. */
     typicalTook: times.toSorted((left, right) => left - right)[times.length >> 1] ?? 0,
     longestTook: times.reduce((longest, took) => Math.max(longest, took), 0),
+    /** The messages of the set-up have negative times. */
+    start: Math.min(messages.sent[0] ?? 0, 0),
     end: Math.max(messages.sent.at(-1) ?? 0, operations.began.at(-1) ?? 0, 1) * 1.01
   }
 }

@@ -4,7 +4,7 @@
  */
 import { signal, useSignal } from "@preact/signals"
 import { useLayoutEffect, useMemo } from "preact/hooks"
-import { lost, patternOf, shortText } from "../../data/PageData.ts"
+import { lost, matching, shortText } from "../../data/PageData.ts"
 import { type Film, momentAt, type Trip } from "../../data/Film.ts"
 import { usePlayer } from "../../views/Player.tsx"
 import type { Judged } from "./Answer.ts"
@@ -12,7 +12,7 @@ import type { Judged } from "./Answer.ts"
 /** Seconds of the run per second of the replay. By default, the whole run takes three seconds. */
 export const speed = signal<number | undefined>(undefined)
 
-/** The search text that the visitor follows through the run, see {@link patternOf}. */
+/** The search text that the visitor follows through the run, see {@link matching}. */
 export const followed = signal("")
 
 /** How long a message is shown at least, in seconds of the replay. */
@@ -59,7 +59,7 @@ export const usePlayback = (run: Judged, from: number, onEnd: () => void) => {
 
 const filmOf = ({ data, knowledge, mainMicros }: Judged, search: string): Film => {
   const { cuts, faults, finalReads, messages, nodeCount, parties } = data
-  const pattern = patternOf(search)
+  const found = matching(data, search)
   const trips = messages.took.map((took, index): Trip => ({
     src: parties[messages.src[index]!]!,
     dest: parties[messages.dest[index]!]!,
@@ -67,7 +67,7 @@ const filmOf = ({ data, knowledge, mainMicros }: Judged, search: string): Film =
     took: Math.max(took, 0),
     isLost: took === lost,
     isBad: took === lost,
-    carries: pattern?.test(messages.body[index]!) ? search.replace("=", "").slice(0, 3) : undefined
+    carries: found?.has(index) ? search.replace("=", "").slice(0, 3) : undefined
   }))
   const nodes = parties.slice(0, nodeCount)
   const since = new Map<string, number>()
@@ -80,5 +80,5 @@ const filmOf = ({ data, knowledge, mainMicros }: Judged, search: string): Film =
     .filter(({ name }) => /^(crash|pause)/.test(name))
     .map(({ from, nodes, to = Number.POSITIVE_INFINITY }) => ({ from: from / 1000, to: to / 1000, nodes }))
   const finals = new Map(finalReads.map(({ node, values }) => [node, values.length]))
-  return { nodes, end: mainMicros, trips, cuts, outages, ...(pattern ? { knowledge: [since] } : { knowledge, finals }) }
+  return { nodes, end: mainMicros, trips, cuts, outages, ...(found ? { knowledge: [since] } : { knowledge, finals }) }
 }

@@ -41,3 +41,29 @@ describe("the text of a page", () => {
     assert.deepStrictEqual(PageData.readPage(PageData.writePage(data)), data)
   })
 })
+
+describe("a search for messages", () => {
+  const data = {
+    parties: ["n0", "seq-kv", "c4", "c40"],
+    messages: {
+      src: [2, 0, 3],
+      dest: [0, 1, 0],
+      body: ['{"txn":[["w",9,1]],"msg_id":7}', '{"type":"read","key":"a, b"}', '{"value":7}']
+    }
+  } as unknown as PageData.PageData
+
+  it.each([
+    ["seq-kv", [1]],
+    ["c4", [0]],
+    ["n0", [0, 1, 2]],
+    ['["w", 9, 1]', [0]],
+    ['["w",9,1]', [0]],
+    ['"type": "read"', [1]],
+    ["a, b", [1]],
+    ["=7", [2]],
+    ['=["w", 9, 1]', [0]],
+    [" ", undefined]
+  ])("finds the matches of %s", (search, expected) =>
+    assert.deepStrictEqual(PageData.matching(data, search), expected && new Set(expected))
+  )
+})

@@ -219,6 +219,25 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
 
+  it.live("finds and shows the messages of the set-up, and the messages of a party", () =>
+    Effect.gen(function* () {
+      const { page } = yield* openReport("4 --time-limit 2".split(" "))
+      yield* unfoldDiagram(page)
+      const search = page.getByLabel("Search messages")
+      const firstFor = (text: string) =>
+        Effect.promise(async () => {
+          await search.fill(text)
+          await search.press("Enter")
+          return page.locator(".picked").innerText({ timeout: 30_000 })
+        })
+      assert.match(yield* firstFor("init"), /→ n0 sent at -.*"type":"init"/s)
+      assert.match((yield* Effect.promise(() => page.locator(".scrubber .found").getAttribute("d")))!, /^M\d+ 0v24/)
+      // The period that is shown begins with the set-up.
+      assert.include(yield* Effect.promise(() => page.locator(".scrubber .window").getAttribute("style")), "left: 0%")
+      assert.include(yield* firstFor("seq-kv"), "→ seq-kv")
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+
   it.live("says at the search that a very large run lacks text, and still links a cut reply to its request", () =>
     Effect.gen(function* () {
       const { page } = yield* openReport("3a --rate 400 --time-limit 40".split(" "))
