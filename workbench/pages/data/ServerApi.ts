@@ -64,7 +64,7 @@ export interface LiveTest {
   readonly id: number
   readonly title: string
   readonly command: string
-  /** Names the limits that the test does not check, and the changes since the run that it repeats. */
+  /** Names the changes since the run that the test repeats, its flags without an effect, and its unchecked limits. */
   readonly remarks: ReadonlyArray<string>
   readonly state: "waiting" | "running" | "ended" | "cancelled" | "failed"
   readonly progress: Progress

@@ -11,6 +11,7 @@ import * as TestRequest from "../../../plan/TestRequest.ts"
 import * as SweepRecord from "../../../stored-runs/SweepRecord.ts"
 import * as ProgramFlags from "../../command-flags/ProgramFlags.ts"
 import { maxBodySize } from "../../http/Listener.ts"
+import * as IgnoredFlags from "../../output/IgnoredFlags.ts"
 import { sinceThen } from "../../testing/replayRun.ts"
 import { Refusal, Store } from "./Store.ts"
 import { reportIn } from "./StoredRuns.ts"
@@ -72,7 +73,9 @@ const repeated = Effect.fnUntraced(function* (folder: string, name: string, isLo
     })
   }
   const { changes, nodes } = yield* sinceThen({ file: name, plan, report })
-  return { changes, program: "bin" in nodes ? nodes : undefined }
+  const unnoticed =
+    nodes.kind === "process" ? [`${nodes.bin} runs as processes, and a change of it is not noticed`] : []
+  return { changes: [...changes, ...unnoticed], program: "bin" in nodes ? nodes : undefined }
 })
 
 /** The tests that the command line would run for these arguments, one for each challenge. */
@@ -91,7 +94,11 @@ const ordersOf = Effect.fnUntraced(function* (
       plan,
       shrink: request.shrink && plan.nodes.kind !== "process",
       command: toCommand([...toArguments(scenario), ...ProgramFlags.wordsOf(plan.nodes)]),
-      remarks: [...changes.map((change) => `${change}: the run may differ`), ...OfficialLimits.remarks([plan], request)]
+      remarks: [
+        ...changes.map((change) => `${change}: the run may differ`),
+        ...IgnoredFlags.inArguments(words, [plan]),
+        ...OfficialLimits.remarks([plan], request)
+      ]
     }
   })
 })

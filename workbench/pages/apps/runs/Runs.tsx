@@ -60,7 +60,11 @@ const loadTests = loader(tests, liveTests, testsProblem)
 const followTests = (): void =>
   void loadTests().then(() => setTimeout(followTests, liveTests.value.some(isGoing) ? 200 : 1000))
 
-const stopTest = ({ id }: LiveTest): void => void stop(id).then(loadTests, loadTests)
+/** Cancels or dismisses tests on a click. The second click of a double click would hit the button of another test. */
+const stopping =
+  (stopped: ReadonlyArray<LiveTest>) =>
+  ({ detail: clicks }: MouseEvent): void =>
+    clicks > 1 ? undefined : stopped.forEach(({ id }) => void stop(id).then(loadTests, loadTests))
 
 const begin = () => {
   document.title = "Runs"
@@ -229,7 +233,7 @@ const LiveTests = () => {
       </ul>
       {all.length > 2 && (
         <div class="buttons">
-          <button onClick={() => (going.length > 0 ? going : all).forEach(stopTest)}>
+          <button onClick={stopping(going.length > 0 ? going : all)}>
             {going.length > 0 ? "Cancel all" : "Dismiss all"}
           </button>
         </div>
@@ -268,7 +272,7 @@ const LiveRow = ({ test }: { readonly test: LiveTest }) => {
         </span>{" "}
         {run !== undefined && <a href={withQuery("/run", { path: run.path })}>Open the report</a>}
       </div>
-      <button aria-label={`${action} ${title}`} onClick={() => stopTest(test)}>
+      <button aria-label={`${action} ${title}`} onClick={stopping([test])}>
         {action}
       </button>
     </li>

@@ -102,6 +102,26 @@ describe.skipIf(browserPath === undefined)("the pages of glomers serve", () => {
       }).pipe(Effect.scoped)
     )
 
+    it.effect("dismiss only one row for a double click, although a running test takes its place", () =>
+      Effect.gen(function* () {
+        const { add, endOf, page } = yield* listAfter()
+        yield* endOf(yield* add({ arguments: ["1", "--time-limit", "1"] }))
+        yield* add({ arguments: ["1", "--time-limit", "100000"] })
+        yield* act(async () => {
+          const rows = page.locator(".live li")
+          await rows.nth(1).waitFor()
+          const stopped: Array<string> = []
+          page.on("request", (request) => request.method() === "DELETE" && stopped.push(request.url()))
+          await rows.first().getByRole("button").click()
+          await rows.nth(1).waitFor({ state: "detached" })
+          // The second click of a double click, on the button that has moved up.
+          await rows.getByRole("button").dispatchEvent("click", { detail: 2 })
+          await page.waitForResponse(/api\/tests$/)
+          assert.lengthOf(stopped, 1)
+        })
+      }).pipe(Effect.scoped)
+    )
+
     it.effect.each(["sweep --seeds 5..6", "test --seed 5"])(
       "warn of a program that has changed since a %s",
       (command) =>

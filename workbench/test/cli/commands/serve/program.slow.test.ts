@@ -23,8 +23,17 @@ it.live("glomers serve starts the program of a stored run again", () =>
     yield* Process.run(["test", "1", ...flags, "--out", store, "--bin", executable, "--", "node", "1"])
     const [run] = yield* Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readDirectory(`${store}/echo`))
 
-    const { command, run: stored, state } = yield* testAgain(store, `echo/${run}`, ["1", ...flags, "--seed", "7"])
+    const {
+      command,
+      remarks,
+      run: stored,
+      state
+    } = yield* testAgain(store, `echo/${run}`, ["1", ...flags, "--seed", "7"])
     assert.deepStrictEqual([state, stored?.verdict], ["ended", "valid"])
+    assert.deepStrictEqual(remarks, [
+      `${executable} runs as processes, and a change of it is not noticed: the run may differ`,
+      "--recovery has no effect on a test of echo without final operations"
+    ])
     assert.strictEqual(command, `npx glomers test 1 ${flags.join(" ")} --seed 7 --bin ${executable} -- node 1`)
   }).pipe(Effect.scoped, Effect.provide(services))
 )

@@ -1,6 +1,9 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer } from "effect"
+import { Effect, FileSystem, Layer } from "effect"
+import * as NatsServer from "../../../../testbed/NatsServer.ts"
+import { serve } from "../../../support/cli/commands/serve/serve.ts"
+import { flood } from "../../../support/cli/commands/sweep/sweeping.ts"
 import { browserPath, open } from "../../../support/pages/Browser.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
@@ -40,6 +43,33 @@ describe.skipIf(browserPath === undefined)("the pages of sweeps", () => {
       assert.include(yield* act(() => report.innerText()), "was acknowledged, but the last read does not contain it")
       assert.deepStrictEqual(complaints, [])
     }).pipe(Effect.scoped, Effect.provide(Layer.merge(Bundle.layer, NodeServices.layer)))
+  )
+
+  it.live.skipIf(!NatsServer.isInstalled)(
+    "follow a sweep on workers to its end, and open the report of a finding",
+    () =>
+      Effect.gen(function* () {
+        const fileSystem = yield* FileSystem.FileSystem
+        const transport = ["--transport", (yield* NatsServer.NatsServer).url]
+        const store = yield* temporaryDirectory
+        const sweep = yield* Process.start(["sweep", ...flood, "--seeds", "1..40", "--out", store, ...transport])
+        const saved = fileSystem.glob("sweeps/*/sweep.json", { root: store })
+        yield* Effect.repeat(Effect.delay(saved, "50 millis"), { until: (files) => files.length > 0 })
+        const { url } = yield* serve(store)
+        const { complaints, page } = yield* open(`${url}/sweeps`, url)
+        yield* act(() => page.getByRole("link", { name: "flood" }).click())
+        assert.match(yield* act(() => page.locator(".facts").innerText()), /Seeds\s+0 of 40/)
+
+        yield* Effect.replicateEffect(Process.start(["worker", ...transport, "--cores", "1"]), 2)
+        assert.strictEqual((yield* sweep.ending).code, 1)
+        yield* act(() => page.locator("progress").waitFor({ state: "detached" }))
+        assert.match(yield* act(() => page.locator(".facts").innerText()), /Seeds\s+40\s+Valid\s+[\d.]+ %/)
+        yield* act(() => page.reload())
+        yield* act(() => page.getByRole("link", { name: "report" }).first().click())
+        const lead = page.frameLocator("iframe").locator(".proof .lead").first()
+        assert.include(yield* act(() => lead.innerText()), "was acknowledged")
+        assert.deepStrictEqual(complaints, [])
+      }).pipe(Effect.scoped, Effect.provide([NatsServer.layer(), Bundle.layer, NodeServices.layer]))
   )
 
   it.live("name a sweep of a program after that program", () =>
