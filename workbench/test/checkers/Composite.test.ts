@@ -121,6 +121,21 @@ describe("Stats", () => {
     assert.isFalse(checkStats(...failed, [0, "ok", "read"], ...crash, ...failed).validity)
   })
 
+  it("names the error, and advises no longer test, if a handler failed in each operation during a fault", () => {
+    const { anomalies, validity } = checkStats(
+      ["nemesis", "info", "start-partition", "majority"],
+      ["nemesis", "info", "start-partition", ["isolated", { n0: ["n1"], n1: ["n0"] }]],
+      [0, "invoke", "add"],
+      [0, "info", "add", null, { error: ["crash", "ReferenceError: sen is not defined"] }]
+    )
+    assert.strictEqual(validity, "unknown")
+    assert.strictEqual(
+      anomalies[0]!.message,
+      "No add operation succeeded: each got error 13, for instance with ReferenceError: sen is not defined. " +
+        "A fault was in force during each, so only a test without faults can prove this a bug."
+    )
+  })
+
   it.each([
     { workload: "g-counter", error: "key-does-not-exist", expected: false },
     { workload: "g-counter", error: "not-supported", expected: false },

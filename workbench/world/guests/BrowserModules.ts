@@ -7,6 +7,7 @@ import { abortSignalOf, dateOf, type EventLoop, hrtimeOf, intlOf, randomnessOf }
 import type { Machine } from "./Guest.ts"
 import type { Lacks } from "./Lacks.ts"
 import * as Locks from "./Locks.ts"
+import { hasModule } from "./NamesOnNode.ts"
 import { promisedTimersOf } from "./promisedTimersOf.ts"
 import { temporalOf } from "./temporalOf.ts"
 
@@ -38,7 +39,7 @@ export const make = (machine: Machine, loop: EventLoop, lacks: Lacks, file: stri
       hrtime: hrtimeOf(loop.clocks),
       uptime: () => loop.performance.now() / 1000,
       exit,
-      getBuiltinModule: (name: string) => builtin(name) ?? lacks.refuse(name),
+      getBuiltinModule: (name: string) => builtin(name),
       nextTick,
       on
     },
@@ -63,12 +64,12 @@ export const make = (machine: Machine, loop: EventLoop, lacks: Lacks, file: stri
     util: { format, inspect }
   }
   const builtins = new Map<string, object>([["process", process]])
-  /** Returns a built-in module, or undefined if a browser has none of this name. */
+  /** Returns a built-in module, or undefined if Node has none of this name. Refuses a module that a browser lacks. */
   const builtin = (specifier: string): object | undefined => {
     const name = specifier.replace(/^node:/, "")
     return Object.hasOwn(modules, name)
       ? getOrInsert(builtins, name, () => lacks.module(name, modules[name]!))
-      : builtins.get(name)
+      : (builtins.get(name) ?? (hasModule(name) ? lacks.refuse(specifier) : undefined))
   }
   return {
     builtin,

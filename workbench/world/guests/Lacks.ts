@@ -2,6 +2,8 @@
  * The parts of Node that a browser lacks. A node that uses one is ended at once, with an error that names that part.
  * If the node could go on, its run might get another verdict than it gets on Node.
  */
+import { mayHave } from "./NamesOnNode.ts"
+
 export class Lack extends Error {}
 
 export type Lacks = ReturnType<typeof make>
@@ -19,9 +21,12 @@ export const make = (end: (error: Lack) => void) => {
     throw errorFor(part)
   }
 
-  /** An object that refuses the reading of any other member, or else only of those that it has on Node. */
-  const object = <A extends object>(name: string, members: A, isOnNode: (key: string) => boolean = () => true): A =>
-    completed(members, (key) => (isOnNode(key) ? refuse(`${name}.${key}`) : undefined))
+  /** An object that refuses the reading of the other members that it has on Node. */
+  const object = <A extends object>(
+    name: string,
+    members: A,
+    isOnNode = (key: string): boolean => mayHave(name, key)
+  ): A => completed(members, (key) => (isOnNode(key) ? refuse(`${name}.${key}`) : undefined))
 
   /** A function or a class that refuses every use. An unused import of it does no harm. */
   const absent = (name: string): unknown =>
@@ -34,8 +39,9 @@ export const make = (end: (error: Lack) => void) => {
     errorFor,
     object,
     refuse,
-    /** A module whose other exports are {@link absent}. */
-    module: <A extends object>(name: string, exports: A): A => completed(exports, (key) => absent(`${name}.${key}`))
+    /** A module whose other exports on Node are {@link absent}. */
+    module: <A extends object>(name: string, exports: A): A =>
+      completed(exports, (key) => (mayHave(`node:${name}`, key) ? absent(`${name}.${key}`) : undefined))
   }
 }
 

@@ -5,8 +5,10 @@
  * also gives no address and no line to code that came from `eval`.
  */
 
-/** The message of an error, and below it the error's frames. */
-export const traceOf = (error: Error): string => {
+/** The message of an error in one line, and below it the error's frames. */
+export const traceOf = (error: Error): string => stackOf(error).replaceAll(/\r?\n(?! +at )/g, " ")
+
+const stackOf = (error: Error): string => {
   if (isV8) {
     // `node.call` creates its error as a timeout, and the stack keeps that message even if a refusal replaces it.
     return String(error.stack ?? error.message).replace(
@@ -23,6 +25,15 @@ export const traceOf = (error: Error): string => {
     return file.startsWith("blob:") ? [] : `    at ${name || "<anonymous>"} (${file}${position})`
   })
   return [String(error), ...frames.flat().slice(0, maxFrames)].join("\n")
+}
+
+/** The current stack. It is longer than usual, so that it reaches the program through the frames of its library. */
+export const traceOfCaller = (): string => {
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = 30
+  const trace = traceOf(new Error())
+  Error.stackTraceLimit = stackTraceLimit
+  return trace
 }
 
 /** The text of a value that a program has thrown. Converting a value such as `Object.create(null)` throws. */

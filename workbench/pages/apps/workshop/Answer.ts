@@ -5,7 +5,6 @@ import type { Progress } from "../../../run/TestProgram.ts"
 import type { NodeFailed } from "../../../world/hosts/NodeHost.ts"
 import type { PageData } from "../../data/PageData.ts"
 import type { Conclusion } from "../../data/Conclusion.ts"
-import type { Suspect } from "./EndlessLoop.ts"
 
 /**
  * The number of official tests that a program has to pass: the run of `glomers test --strict`, and then runs with
@@ -41,7 +40,7 @@ export type Answer =
   | { readonly kind: "judging" }
   | { readonly kind: "testing"; readonly passed: number; readonly scenario: Scenario }
   | { readonly kind: "passed" }
-  | { readonly kind: "looping"; readonly suspect: Suspect }
+  | { readonly kind: "looping"; readonly failure: Failed }
   | { readonly kind: "moment"; readonly point?: TurningPoint; readonly run?: Judged; readonly isOver: boolean }
   | { readonly kind: "judged"; readonly run: Judged }
   | { readonly kind: "watched"; readonly run: Judged | undefined }

@@ -1,6 +1,6 @@
 /** Runs and judges a scenario as `glomers test` does, with a visitor's program or with our own nodes. */
 import { Duration, Effect, Result, Schema } from "effect"
-import { type Judged, officialTests, type Program, type Test } from "./Answer.ts"
+import { type Failed, type Judged, officialTests, type Program, type Test } from "./Answer.ts"
 import { commandOf, fileOf } from "./commandOf.ts"
 import * as EndlessLoop from "./EndlessLoop.ts"
 import { errorsIn } from "./errorsIn.ts"
@@ -14,7 +14,7 @@ import * as Conclusion from "../../data/Conclusion.ts"
 import { type CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
 import { execute, Programs, reportOf, watched } from "../../../plan/execute.ts"
 import { findSmallest, reportOfSmallest } from "../../../search/findSmallest.ts"
-import { type Scenario, toArguments } from "../../../plan/Scenario.ts"
+import { type Scenario, toArguments, toCommand } from "../../../plan/Scenario.ts"
 import { planOf, scenarioOf } from "../../../plan/ScenarioPlan.ts"
 import type { TestPlan } from "../../../plan/TestPlan.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
@@ -105,11 +105,13 @@ const simulate = <E = never>(program: Guest.Program, plan: TestPlan, setting?: S
 /** Repeats a test that never ended, and reports the loop in which it is stuck until the worker is stopped. */
 export const findLoop = Effect.fn("NodeRun.findLoop")(function* (
   { program, scenario }: Test,
-  onSuspect: (suspect: EndlessLoop.Suspect) => void
+  onLoop: (failure: Failed) => void
 ) {
   if (program !== undefined && program.wasm === undefined) {
     const plan = yield* planOf(scenario, nodesOf(program))
-    yield* simulate(EndlessLoop.program(program.files, onSuspect), plan, { guard: calm })
+    const witness = makeWitness()
+    const counting = EndlessLoop.program(program.files, (suspect) => onLoop(witness.neverEnded(suspect)))
+    yield* witness.run(counting, (each) => simulate(each, plan, { guard: calm }))
   }
 })
 
@@ -134,7 +136,7 @@ export const run = (scenario: Scenario, program?: Program, onProgress?: (progres
     const record = found?.record ?? first
     // A run with chosen operations is short, and is read step by step.
     const seen = shown.options.operations === undefined ? record : yield* watched(shown, record)
-    return judgedOf(found ? yield* scenarioOf(shown) : scenario, shown, seen)
+    return judgedOf(found ? yield* scenarioOfSmallest(shown, scenario) : scenario, shown, seen)
   })
 
 /** Finds and watches the smallest run that fails as a test does. Undefined if no operations show the failure. */
@@ -154,8 +156,15 @@ export const smallest = (test: Test) =>
     const names = new Set([found.said.name, Finding.first(whole)?.name])
     const isNamed = ({ name }: { readonly name: string }) => names.has(name)
     const told = { ...report, anomalies: report.anomalies.filter(isNamed), warnings: report.warnings.filter(isNamed) }
-    return judgedOf(yield* scenarioOf(shrunk), shrunk, record, told)
+    return judgedOf(yield* scenarioOfSmallest(shrunk, test.scenario), shrunk, record, told)
   })
+
+/** The scenario of a smallest run. If its operations are too many for a command, the `whole` test stands for it. */
+const scenarioOfSmallest = (plan: TestPlan, whole: Scenario) =>
+  Effect.map(scenarioOf(plan), (own) => (toCommand(toArguments(own)).length <= maxCommandLength ? own : whole))
+
+/** Every common shell takes a command of this many characters. */
+const maxCommandLength = 8000
 
 /** Judges a run, including the limit that the workshop adds to a challenge that has none. */
 const judge = (plan: TestPlan, record: TestRecord): TestReport.TestReport => {

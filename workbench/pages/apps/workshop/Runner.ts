@@ -3,7 +3,6 @@
  * and a policy that forbids it the network.
  */
 import type { Answer, Failed, Request } from "./Answer.ts"
-import type { Suspect } from "./EndlessLoop.ts"
 
 /** How often the page checks for a heartbeat, and how long a silence makes it suspect an endless loop, in ms. */
 const pause = 200
@@ -86,10 +85,10 @@ export const make = ({ isIdle = false } = {}) => {
     }
     // The same test runs once more, with a program that reports its loops.
     const findLoop = () => {
-      let suspect: Suspect | undefined
-      const end = () => onAnswer(neverEnded(suspect))
+      let failure = neverEnded
+      const end = () => onAnswer(failure)
       const note = (answer: Answer) => {
-        suspect = answer.kind === "looping" ? answer.suspect : undefined
+        failure = answer.kind === "looping" ? answer.failure : neverEnded
         return answer.kind === "looping" || answer.kind === "progress" ? undefined : end()
       }
       start({ ...request, scenario: scenario!, search: "loop" }, note, end)
@@ -144,13 +143,9 @@ export const make = ({ isIdle = false } = {}) => {
   return { prepare, stop, run }
 }
 
-const neverEnded = (suspect: Suspect | undefined): Failed => {
-  if (suspect === undefined) {
-    const problem = "Your program never came to an end, and was stopped. Is there a loop that runs for ever?"
-    return { kind: "failed", problem, log: [] }
-  }
-  const problem = suspect.isLoop
-    ? "This loop never came to an end, and was stopped. No message arrives and no timer rings while it runs. Is its condition always true, or is “await” missing?"
-    : "This function was called again and again, and was stopped. No message arrives and no timer rings meanwhile. Does it repeat itself without waiting?"
-  return { kind: "failed", problem, log: [], node: suspect.node, at: suspect.line }
+/** The failure of a program in which no loop was found. */
+const neverEnded: Failed = {
+  kind: "failed",
+  problem: "Your program never came to an end, and was stopped. Is there a loop that runs for ever?",
+  log: []
 }

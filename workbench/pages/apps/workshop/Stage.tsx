@@ -283,6 +283,8 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
           : ""
   const ownLimit = isTask && problem === undefined ? ownLimitOf(id) : undefined
   const lead = ownLimit === undefined ? conclusion.lead : `${conclusion.lead} ${ownLimit}`
+  // An exception says why a kind of request was never tested.
+  const isExplained = error !== undefined && problem !== undefined && Finding.isUntested(problem)
   const healed = flags["interventions"]?.includes("cut")
     ? " Every cut heals when the clients stop, so the nodes can catch up before any final read."
     : ""
@@ -302,7 +304,7 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
         isValid ? (
           <Reason text={`${lead}${healed}${official(run)}${pending}`} question={invitation} />
         ) : (
-          <Reason error={error} text={lead} question={question} />
+          <Reason error={error} text={isExplained ? "" : lead} question={question} />
         )
       }
       strip={isSettled && data.strip ? <StepsView strip={data.strip} onMarks={annotate} /> : undefined}

@@ -7,6 +7,7 @@ import * as Stacks from "../../../world/guests/Stacks.ts"
 import { NodeFailed } from "../../../world/hosts/NodeHost.ts"
 import type { Failed } from "./Answer.ts"
 import { withoutCaughtCalls } from "./callErrors.ts"
+import type { Suspect } from "./EndlessLoop.ts"
 import { errorsIn, lineIn } from "./errorsIn.ts"
 
 /** A program has ended, has broken the protocol, or has flooded the network. */
@@ -46,6 +47,16 @@ export const makeWitness = () => {
         ? record
         : { ...record, logs: { ...record.logs, [first.node]: withFirst(record.logs[first.node]) } }
     }),
+    /** The failure of the current run, if it is stuck in this loop. */
+    neverEnded: ({ isLoop, line, node }: Suspect): Failed => {
+      const kind = isLoop ? "loop" : "function"
+      // The page marks the line of an exception, so the text has to name the line of the loop.
+      const subject = first === undefined ? `This ${kind}` : `The ${kind} in line ${line}`
+      const problem = isLoop
+        ? `${subject} never came to an end, and was stopped. No message arrives and no timer rings while it runs. Is its condition always true, or is “await” missing?`
+        : `${subject} was called again and again, and was stopped. No message arrives and no timer rings meanwhile. Does it repeat itself without waiting?`
+      return { kind: "failed", problem, at: line, node, log: [], ...first }
+    },
     /** Adds the evidence to the error of the latest run. A run with an exception is the fault of its program. */
     explain: (error: CannotRun | NodeFailed | Stopped): CannotRun | Stopped => {
       if (!(error instanceof NodeFailed)) {
@@ -86,7 +97,7 @@ export const withPrinter = Effect.fnUntraced(function* (error: Stopped, program:
     program({
       ...machine,
       stdout: (text) => {
-        trace ??= text.split("\n").includes(line) ? Stacks.traceOf(new Error("printed")) : undefined
+        trace ??= text.split("\n").includes(line) ? Stacks.traceOfCaller() : undefined
         machine.stdout(text)
       }
     })

@@ -39,8 +39,8 @@ export const whyStopped = (
     return { text: inWords({ message: said }, node) }
   }
   const slip = line === undefined ? exchange && slipInSetup(exchange, Outline.make(code)) : slipInLine(line, at)
-  const error = slip === undefined && at === undefined ? errorOfFailed({ ...failed, problem }) : undefined
-  const mistake = { message: slip ?? withError(said, error), line: at ?? error?.line }
+  const error = slip === undefined ? errorOfFailed({ ...failed, problem }) : undefined
+  const mistake = { message: slip ?? withError(said, error), line: error?.line ?? at }
   return { text: inWords(mistake, node), mistake }
 }
 
@@ -112,11 +112,13 @@ const mistakeIn = (error: string): Mistake => ({ message: error.split("\n")[0]!,
 /** The error that made a run fail. If several handlers throw, it is the error that the proof's client received. */
 export const errorOf = ({ data, errors }: Judged): Mistake | undefined => {
   const { operations = [] } = Finding.first(data.summary) ?? {}
-  const received = new Set(operations.flatMap(({ error }) => error))
+  const received = new Set(
+    operations.flatMap(({ error }) => error).map((text) => String(text).replaceAll(/\r?\n/g, " "))
+  )
   const own = errors.filter(Predicate.not(isHarmlessIn(data)))
   // A stack or a program's own kind of error may only have been logged, so it counts only if a client received it.
   const error =
-    own.find((text) => received.has(text.split("\n")[0])) ?? own.find((text) => /^(\w*Error|Thrown): /.test(text))
+    own.find((text) => received.has(text.split("\n")[0]!)) ?? own.find((text) => /^(\w*Error|Thrown): /.test(text))
   return error === undefined ? undefined : mistakeIn(error)
 }
 

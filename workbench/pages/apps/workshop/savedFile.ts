@@ -61,7 +61,7 @@ const isLibrary = (node: Acorn.AnyNode | null | undefined): boolean => fileOf(te
 
 /** The library as a function that returns its exports. It takes its globals anew, since the program may hide them. */
 const asFunction = (library: string, loader: string): string => {
-  const body = `const { Error, JSON, Map, Object, Promise, String, clearTimeout, console, process, setTimeout } = globalThis
+  const body = `const { Error, JSON, Map, Object, Promise, String, TypeError, clearTimeout, console, process, setTimeout } = globalThis
 ${library.replaceAll(/^import (.*) from (.*)/gm, "const $1 = process.getBuiltinModule($2)").replaceAll(/^export /gm, "")}
 return { MaelstromError, Node }
 `

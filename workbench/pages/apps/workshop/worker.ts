@@ -47,7 +47,7 @@ const searches = {
       send({ kind: "testing", passed, scenario })
     ).pipe(Effect.map((run): Answer => (run === undefined ? { kind: "passed" } : judged(run)))),
   loop: (test: Test) =>
-    NodeRun.findLoop(test, (suspect) => send({ kind: "looping", suspect })).pipe(
+    NodeRun.findLoop(test, (failure) => send({ kind: "looping", failure })).pipe(
       Effect.ignore,
       Effect.as<Answer>({ kind: "passed" })
     ),

@@ -4,6 +4,8 @@ import { readFileSync } from "node:fs"
 import * as NodeRun from "../../../../pages/apps/workshop/NodeRun.ts"
 import * as Scenario from "../../../../plan/Scenario.ts"
 import { fromLink } from "../../../support/plan/fromLink.ts"
+import { nodeWith } from "../../../support/pages/apps/workshop/mistakes.ts"
+import { programOf } from "../../../support/pages/programs.ts"
 import { playgroundLinks } from "../../../support/pages/apps/workshop/playgroundLinks.ts"
 
 const scenarioOf = (hash: string) => fromLink(hash.replace(/step=\d+&/, ""))!
@@ -33,6 +35,22 @@ describe("a visitor's program", () => {
       const program = { files: { "node.mjs": code, "maelstrom.mjs": library } }
       const error = yield* Effect.flip(NodeRun.run({ challenge: "3b", flags: { "node-count": "6" } }, program))
       assert.match(error.text, /^Your nodes sent \d+ messages in less than/)
+    })
+  )
+})
+
+describe("the smallest run of a program", () => {
+  it.effect.each([
+    { period: 2, hasOperations: true },
+    { period: 150, hasOperations: false }
+  ])("has a short command if ids repeat after $period", ({ hasOperations, period }) =>
+    Effect.gen(function* () {
+      const program = programOf(nodeWith(`let n = 0\nnode.on("generate", () => ({ id: n++ % ${period} }))`))
+      const flags = { "node-count": "1", "time-limit": "0.25", nemesis: "" }
+      const { data, scenario } = (yield* NodeRun.smallest({ scenario: { challenge: "2", flags }, program }))!
+      assert.strictEqual("operations" in scenario.flags, hasOperations)
+      assert.isBelow(data.summary.again!.length, 8192)
+      assert.isFalse((yield* NodeRun.run(scenario, program)).conclusion.isValid)
     })
   )
 })

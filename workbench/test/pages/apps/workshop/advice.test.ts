@@ -587,3 +587,44 @@ describe("an error of node.call that the program has caught and logged", () => {
     })
   )
 })
+
+describe("the line of a mistake", () => {
+  it.effect.each(["one\\ntwo", "one\\n\\n  reason: two", "one\\r\\nTypeError: two"])(
+    "is named for an error whose message is %s",
+    (message) =>
+      Effect.gen(function* () {
+        const code = handlerWith(`throw new Error("${message}")`)
+        assert.match(adviceOn("1", yield* testOf("1", code), code), /^In line 4: Error: one .*two$/)
+      })
+  )
+
+  it.effect.each([
+    { slip: 'for (const peer in node.ids) node.send(peer, { type: "news" })', said: /sent a message to 0, which does/ },
+    { slip: 'await node.call("n9", { type: "news" })', said: /sent a message to n9, which does not exist/ }
+  ])("is named for $slip", ({ said, slip }) =>
+    Effect.gen(function* () {
+      const code = handlerWith(slip)
+      const { mistake } = yield* stoppedBy(testOf("1", code), code)
+      assert.strictEqual(mistake.line, 4)
+      assert.match(mistake.message, said)
+    })
+  )
+
+  it.effect.each(["{ echo: 1 }", "[].at(0)", '"echo"'])("is named if the handler is %s", (handler) =>
+    Effect.gen(function* () {
+      const code = nodeWith(`node.on("echo", ${handler})`)
+      const { text } = yield* stoppedBy(testOf("1", code), code)
+      assert.match(text, /^On n0, line 3: TypeError: The handler for "echo" is not a function/)
+    })
+  )
+
+  it.effect.each([
+    ["console.eror(1)", "TypeError: console.eror is not a function"],
+    ['await import("./maelstrom.js")', "Error: Cannot find module './maelstrom.js'"]
+  ])("is named with the error of Node for %s", ([typo, error]) =>
+    Effect.gen(function* () {
+      const code = handlerWith(typo)
+      assert.strictEqual(adviceOn("1", yield* testOf("1", code), code), `In line 4: ${error}`)
+    })
+  )
+})

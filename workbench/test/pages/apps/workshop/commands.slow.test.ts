@@ -74,6 +74,16 @@ describe.skipIf(browserPath === undefined)("the workshop's command", () => {
       }).pipe(Effect.scoped)
     )
 
+    it.effect("names the exception of every broadcast under a partition, as the page does, and no longer test", () =>
+      Effect.gen(function* () {
+        const program = nodeOf("remember").replace("seen.add(", "sen.add(")
+        const { page, terminal } = yield* onBothRoutes("3c&interventions=0+cut+n0+n1&time-limit=2", program)
+        assert.match(page.reason, /^In line \d+: ReferenceError: sen is not defined$/)
+        assert.match(terminal.output, /each got error 13, for instance with ReferenceError: sen is not defined/)
+        assert.notInclude(terminal.output, "longer test")
+      }).pipe(Effect.scoped)
+    )
+
     it.effect("passes the first program of 5c, and the page says that its limit is the workshop's own", () =>
       Effect.gen(function* () {
         const { page, terminal } = yield* onBothRoutes("5c", nodeOf("log-keeper"))

@@ -39,6 +39,13 @@ export const endlessLoops: ReadonlyArray<Mistake> = [
     stuck(5)
   ],
   [
+    "retries of a call with a typo",
+    handlerWith(
+      'while (true) {\n  try {\n    return await nod.call("n0", {})\n  } catch (error) {\n    console.error("retry", error)\n  }\n}'
+    ),
+    /^On n0, line 6: ReferenceError: nod is not defined\. After that: The loop in line 4 never came to an end/
+  ],
+  [
     "a loop around a loop that ends",
     handlerWith("for (;;) {\n  for (let i = 0; i < 1e6; i++) echo.length\n}"),
     stuck(4)

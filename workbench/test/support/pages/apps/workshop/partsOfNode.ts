@@ -122,6 +122,18 @@ export const partsOfNode = [
     verdict: "invalid"
   }),
   ids("[process.pdi.length, n++]", { verdict: "invalid" }),
+  ...[
+    "console.eror()",
+    "crypto.randomUuid()",
+    "performance.nwo()",
+    "process.stdout.wirte()",
+    "import.meta.utl.at(0)"
+  ].map((typo) => ids(typo, { verdict: "invalid" })),
+  ids("crypto.randomUuid()", { before: 'import crypto from "node:crypto"', verdict: "invalid" }),
+  ids("randomUuid()", { before: 'import { randomUuid } from "node:crypto"', ...stopped }),
+  after('import { Node as Other } from "./maelstrom.js"', stopped),
+  after('import "node:crypt"', stopped),
+  after('if (process.getBuiltinModule("crypt") || console.eror) throw 1'),
 
   after(
     'if ([typeof window, typeof self, typeof postMessage, typeof module].some((type) => type !== "undefined")) throw 1'
