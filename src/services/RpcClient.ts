@@ -1,32 +1,25 @@
 /**
- * Calls a node over HTTP, as `glomers node --http` and `glomers bridge --http` serve it.
+ * Calls a service over HTTP, as `glomers node --http` and `glomers bridge --http` serve it.
  *
- * A call is sent once. Its error is `definite` if the request has had no effect, and only then is it safe to repeat.
+ * An error is `definite` if the request has had no effect, and only then is the call safe to repeat. The client itself
+ * repeats a call only after `TemporarilyUnavailable`, and only if it knows several nodes.
  */
-import { Duration, Effect, Function, Predicate, Result, Schema } from "effect"
-import { HttpBody, HttpClient, type HttpClientError, HttpClientRequest } from "effect/http"
-import { parseJson } from "../protocol/Json.ts"
-import { encoder, toJson } from "../protocol/Payload.ts"
+import { Array, Duration, Effect, Exit, Option, Ref, Schedule } from "effect"
+import { HttpBody, type HttpClient } from "effect/http"
+import { encoder } from "../protocol/Payload.ts"
 import type { AnyRpc, Reply, Request } from "../protocol/Rpc.ts"
-import {
-  Crash,
-  ErrorBody,
-  fromBody,
-  MalformedRequest,
-  type RpcError,
-  TemporarilyUnavailable,
-  Timeout
-} from "../protocol/RpcError.ts"
+import { MalformedRequest, type RpcError, Timeout } from "../protocol/RpcError.ts"
 import type { AnyRpcs } from "../protocol/Rpcs.ts"
-import { excerpt, explain } from "../protocol/Text.ts"
-import * as Tracing from "./Tracing.ts"
+import { explain } from "../protocol/Text.ts"
+import * as HttpCall from "./HttpCall.ts"
 
 /**
  * A function for each call of a group, under its type. It fails with the node's error, or with one of these:
  *
  * - `TemporarilyUnavailable`, which is definite, if no connection could be made.
  * - `MalformedRequest`, which is definite, if the request does not fit its schema.
- * - `Timeout` or `Crash`, which are indefinite, if the reply is late, cut off or unreadable.
+ * - `Timeout` or `Crash`, which are indefinite, if the reply is late, cut off, unreadable or not a node's. A reset of
+ *   the connection is a `Crash` even during a TLS handshake, because Node.js reports all resets alike.
  */
 export type RpcClient<R extends AnyRpc> = {
   readonly [Rpc in R as Rpc["type"]]: (request: Request<Rpc>) => Effect.Effect<Reply<Rpc>, RpcError>
@@ -34,87 +27,91 @@ export type RpcClient<R extends AnyRpc> = {
 
 /** The settings of a client. */
 export interface Options {
-  /** How long a call waits for its whole reply. Default: 10 seconds, so that a node can report its own timeout. */
+  /**
+   * How long a call may take, with all its attempts. Default: 10 seconds. However long this is, a node answers with
+   * `Timeout` if its handler takes more than 5 seconds.
+   */
   readonly timeout?: Duration.Input | undefined
+
+  /** When a call tries the next node after `TemporarilyUnavailable`, if there are several. Default: after 100 ms. */
+  readonly schedule?: Schedule.Schedule<unknown, RpcError> | undefined
 }
 
 /**
- * Makes the client of the node at this URL. It opens no connection until its first call.
+ * Makes the client of the node at this URL, or of the nodes at these URLs. It opens no connection until its first call.
+ *
+ * A call begins at the node that answered last. After `TemporarilyUnavailable` it tries the next node, and it fails
+ * with that error if the schedule ends, or if the time runs out between two attempts. After an unknown outcome it
+ * fails at once, and the next call begins at the next node. With one URL, a call is sent once.
  *
  * ```ts
- * const counter = yield* RpcClient.make(Counter, "http://127.0.0.1:8080").pipe(Effect.provide(FetchHttpClient.layer))
+ * const urls = ["http://127.0.0.1:8080", "http://127.0.0.1:8081"]
+ * const counter = yield* RpcClient.make(Counter, urls).pipe(Effect.provide(FetchHttpClient.layer))
  * const read = counter.read({})
  * ```
  */
 export const make = Effect.fnUntraced(function* <R extends AnyRpc>(
   { calls }: AnyRpcs<R>,
-  url: string | URL,
-  { timeout = "10 seconds" }: Options = {}
+  urls: string | URL | ReadonlyArray<string | URL>,
+  { schedule = Schedule.spaced("100 millis"), timeout = "10 seconds" }: Options = {}
 ): Effect.fn.Return<RpcClient<R>, never, HttpClient.HttpClient> {
-  // Spans and their headers would cost more than the rest of this client, so they need a tracer, as in a node.
-  const isTraced = yield* Tracing.isOn
-  const http = HttpClient.transformResponse(yield* HttpClient.HttpClient, (response) =>
-    isTraced ? response : Effect.provideService(response, HttpClient.TracerDisabledWhen, Function.constTrue)
-  )
-  const { host, href } = new URL(url)
+  const nodes = Array.ensure(urls).map((url) => new URL(url))
+  if (nodes.length === 0) {
+    return yield* Effect.die(new RangeError("RpcClient.make needs the URL of at least one node"))
+  }
+  const http = yield* HttpCall.client
   const duration = Duration.fromInputUnsafe(timeout)
+  const after = (node: number): number => (node + 1) % nodes.length
+  /** The index of the node at which the next call begins. */
+  const preferred = yield* Ref.make(0)
+
+  /** Many calls can fail at one node. Only the first failure moves on, or they would return to that node together. */
+  const record = (node: number, exit: Exit.Exit<unknown, RpcError>): Effect.Effect<void> =>
+    Ref.update(preferred, (old) => (isAnswer(exit) ? node : old === node ? after(node) : old))
 
   const callOf = (rpc: AnyRpc): ((request: unknown) => Effect.Effect<unknown, RpcError>) => {
-    const post = HttpClientRequest.post(`${href.replace(/\/$/, "")}/${encodeURIComponent(rpc.type)}`)
-    const [encode, decode] = [encoderOf(rpc), decoderOf(rpc, host)]
-    const orElse = () =>
-      new Timeout({ text: `no reply to ${rpc.type} from ${host} within ${Duration.format(duration)}` })
-    return Effect.fnUntraced(
-      function* (request: unknown) {
-        const body = yield* Effect.fromResult(encode(request))
-        const response = yield* http.execute(HttpClientRequest.setBody(post, body))
-        return yield* Effect.fromResult(decode(response.status, yield* response.text))
-      },
-      Effect.catchTag("HttpClientError", (error) => Effect.fail(ofTransport(host, error))),
-      Effect.timeoutOrElse({ duration, orElse })
-    )
+    const sends = nodes.map((url) => HttpCall.make(http, rpc, url))
+    const noReplyFrom = (node: number) =>
+      new Timeout({ text: `no reply to ${rpc.type} from ${nodes[node]!.host} within ${Duration.format(duration)}` })
+
+    return Effect.fnUntraced(function* (request) {
+      const body = yield* encode(rpc, request)
+      const progress = yield* Ref.make<Progress>({ node: yield* Ref.get(preferred) })
+      const attempt = Effect.gen(function* () {
+        const { node } = yield* Ref.updateAndGet(progress, ({ node }) => ({ node }))
+        return yield* sends[node]!(body).pipe(
+          Effect.onExit((exit) => record(node, exit)),
+          Effect.tapError((refusal) => Ref.set(progress, { node: after(node), refusal }))
+        )
+      })
+      const attempts = nodes.length === 1 ? attempt : Effect.retry(attempt, { while: isUnavailable, schedule })
+      const reply = yield* Effect.timeoutOption(attempts, duration)
+      if (Option.isSome(reply)) {
+        return reply.value
+      }
+      const { node, refusal } = yield* Ref.get(progress)
+      return yield* refusal ?? noReplyFrom(node)
+    })
   }
   return Object.fromEntries(calls.map((rpc) => [rpc.type, callOf(rpc)])) as RpcClient<R>
 })
 
-const encoderOf =
-  ({ request: schema }: AnyRpc) =>
-  (request: unknown): Result.Result<HttpBody.HttpBody, MalformedRequest> =>
-    Result.try({
-      try: () => HttpBody.text(JSON.stringify(encoder(schema)(request)), "application/json"),
-      catch: (error) => new MalformedRequest({ text: explain(error) })
-    })
-
-const decoderOf = ({ reply, type }: AnyRpc, host: string) => {
-  const unreadable = (reason: string) => new Crash({ text: `unreadable reply to ${type} from ${host}: ${reason}` })
-  const decodeReply = Schema.decodeUnknownResult(toJson(reply))
-  return (status: number, text: string): Result.Result<unknown, RpcError> => {
-    const fields = Result.getOrUndefined(Result.try(() => parseJson(text)))
-    if (status === 200 && Predicate.isObject(fields)) {
-      return Result.mapError(decodeReply(fields), (error) => unreadable(explain(error)))
-    }
-    const body = Predicate.isObject(fields) ? { ...fields, type: "error" } : undefined
-    return Result.fail(isErrorBody(body) ? fromBody(body) : unreadable(`status ${status}, ${excerpt(text)}`))
-  }
+/** How far a call has got. */
+interface Progress {
+  /** The index of the node of the running attempt, or else of the next attempt. */
+  readonly node: number
+  /** The error of the last attempt, unless another attempt has begun since. */
+  readonly refusal?: RpcError
 }
 
-const isErrorBody = Schema.is(ErrorBody)
+const isUnavailable = ({ _tag }: RpcError): boolean => _tag === "TemporarilyUnavailable"
 
-/** Only a request for which no connection was made has certainly not arrived. */
-const ofTransport = (host: string, error: HttpClientError.HttpClientError): RpcError => {
-  const cause = rootOf(error)
-  const reason = Predicate.isError(cause) ? cause.message : error.message
-  return isUnconnected(cause)
-    ? new TemporarilyUnavailable({ text: `cannot connect to ${host}: ${reason}` })
-    : new Crash({ text: `the connection to ${host} has failed: ${reason}` })
-}
+/** Whether a node has decided a request. An interrupted attempt is no answer, because its node may be frozen. */
+const isAnswer = (exit: Exit.Exit<unknown, RpcError>): boolean =>
+  Exit.isSuccess(exit) || Option.exists(Exit.findErrorOption(exit), (error) => error.definite && !isUnavailable(error))
 
-/** The innermost cause of an error. If several addresses of a host were tried, it is that of the last attempt. */
-const rootOf = (error: unknown): unknown => {
-  const inner =
-    error instanceof AggregateError ? error.errors.at(-1) : Predicate.hasProperty(error, "cause") && error.cause
-  return inner ? rootOf(inner) : error
-}
-
-/** Whether an error of Node.js is from looking up a host, or from connecting to it. */
-const isUnconnected = Schema.is(Schema.Struct({ syscall: Schema.Literals(["connect", "getaddrinfo"]) }))
+const encode = (rpc: AnyRpc, request: unknown): Effect.Effect<HttpBody.HttpBody, MalformedRequest> =>
+  Effect.try({
+    try: () => HttpBody.text(JSON.stringify(encoder(rpc.request)(request)), "application/json"),
+    catch: (error) => new MalformedRequest({ text: explain(error) })
+  })

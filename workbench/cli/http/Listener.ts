@@ -4,9 +4,17 @@ import { ByteSize, Effect, Layer, Predicate } from "effect"
 import { HttpRouter, HttpServer, HttpServerRequest, HttpServerResponse, type Headers } from "effect/http"
 import { createServer } from "node:http"
 import * as Net from "node:net"
+import { TemporarilyUnavailable } from "../../../src/protocol/RpcError.ts"
 import { describeErrno } from "../../../src/services/storage/Files.ts"
 import { type CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import type { HttpAddress } from "../command-flags/CommonFlags.ts"
+
+/** Which requests a server takes, and how it refuses the others. */
+export interface Access {
+  /** Whether a program may change something under any host name, such as that of a container or a proxy. */
+  readonly takesAnyHost: boolean
+  readonly refuse: (reason: string) => HttpServerResponse.HttpServerResponse
+}
 
 /**
  * Serves routes, and calls `announce` with the URL once the server accepts requests. Fails with `CannotRun` if the port
@@ -15,11 +23,14 @@ import type { HttpAddress } from "../command-flags/CommonFlags.ts"
 export const serve = <A, E, R>(
   routes: Layer.Layer<A, E, R>,
   { host, port }: HttpAddress,
+  access: Access,
   free: string,
   announce: (url: string) => Effect.Effect<void>
 ) =>
   Layer.effectDiscard(HttpServer.HttpServer.use(({ address }) => announce(HttpServer.formatAddress(address)))).pipe(
-    Layer.provide(HttpRouter.serve(Layer.merge(routes, access(host)), { disableListenLog: true, disableLogger: true })),
+    Layer.provide(
+      HttpRouter.serve(Layer.merge(routes, guard(host, access)), { disableListenLog: true, disableLogger: true })
+    ),
     Layer.provide(listen(host, port, free))
   )
 
@@ -30,14 +41,16 @@ export const maxBodySize = ByteSize.mebibytes(1)
 export const isLocal = (host: string): boolean => /^(127\.[\d.]+|::1|localhost)$/.test(host)
 
 /**
- * A server that closes connections until its request handler is installed, shortly after it begins to listen. A browser
- * then retries, whereas it would wait forever for an answer.
+ * A server that refuses requests while it has no handler for them: shortly after it begins to listen, and on its open
+ * connections while it stops. Its only listeners are then this one and Effect's fallback, which leaves it the answer.
  */
 const makeServer = () => {
   const server = createServer()
-  return server.on("request", ({ socket }) => {
-    if (server.listenerCount("request") === 1) {
-      socket.destroy()
+  return server.on("request", (_, response) => {
+    if (server.listenerCount("request") <= 2) {
+      const { code, text } = new TemporarilyUnavailable({ text: "this server is starting or stopping" })
+      response.writeHead(503, { "content-type": "application/json", connection: "close" })
+      response.end(JSON.stringify({ code, text }))
     }
   })
 }
@@ -67,23 +80,38 @@ export const isForeign = ({ host, origin, "sec-fetch-site": site }: Headers.Head
   (site !== undefined && !["same-origin", "none"].includes(site))
 
 /**
- * Prevents pages of other sites from reading data, changing something or embedding responses. The server has no
- * passwords, so it must distinguish its own pages from others in the same browser:
+ * Why a request is refused, if it may come from a page of another site. The server has no passwords, so it must
+ * distinguish its own pages from others in the same browser:
  *
  * - DNS rebinding: a page of `evil.example`, whose name was changed to resolve to 127.0.0.1, could read all runs. Its
  *   requests still have `evil.example` as the host. Addresses are safe, since no name is resolved for them.
  * - Cross-site request forgery: any page can send a request that changes something. Browsers report its origin.
+ *
+ * A browser need not report the origin of a `GET`. So only a request of another method, without an origin, is
+ * certainly from a program.
  */
-const access = (listensOn: string) =>
+export const refusalOf = (
+  { headers, method }: Pick<HttpServerRequest.HttpServerRequest, "headers" | "method">,
+  listensOn: string,
+  takesAnyHost: boolean
+): string | undefined => {
+  const isRead = method === "GET" || method === "HEAD"
+  const isOfProgram = !isRead && headers["origin"] === undefined && headers["sec-fetch-site"] === undefined
+  if (!(takesAnyHost && isOfProgram) && !isOwnHost(headers["host"], listensOn)) {
+    const requests = takesAnyHost ? "a GET, or a browser's request," : "requests"
+    return `This server only accepts ${requests} for an IP address, localhost, or its configured host name.`
+  }
+  return !isRead && isForeign(headers) ? "Only this server's own pages may make changes." : undefined
+}
+
+/** Prevents pages of other sites from reading data, changing something or embedding responses. */
+const guard = (listensOn: string, { refuse, takesAnyHost }: Access) =>
   HttpRouter.middleware(
     (handler) =>
       Effect.gen(function* () {
-        const { headers, method } = yield* HttpServerRequest.HttpServerRequest
-        if (!isOwnHost(headers["host"], listensOn)) {
-          return refused("This server only accepts requests for an IP address, localhost, or its configured host name.")
-        }
-        if (method !== "GET" && method !== "HEAD" && isForeign(headers)) {
-          return refused("Only this server's own pages may make changes.")
+        const reason = refusalOf(yield* HttpServerRequest.HttpServerRequest, listensOn, takesAnyHost)
+        if (reason !== undefined) {
+          return refuse(reason)
         }
         const response = yield* handler
         return HttpServerResponse.setHeaders(response, {
@@ -95,5 +123,3 @@ const access = (listensOn: string) =>
       }),
     { global: true }
   )
-
-const refused = (error: string) => HttpServerResponse.jsonUnsafe({ error }, { status: 403 })

@@ -2,16 +2,24 @@
  * Serves the requests of a node over HTTP: `POST /send` with the fields of the request as JSON returns the
  * fields of the reply.
  */
-import { Array, ByteSize, Context, Effect, Layer, Predicate, Result, Schema, Struct } from "effect"
-import { HttpIncomingMessage, HttpRouter, HttpServerResponse, type HttpServerRequest } from "effect/http"
+import { Array, ByteSize, Cause, Context, Effect, Layer, Predicate, Result, Schema, Struct } from "effect"
+import {
+  HttpIncomingMessage,
+  HttpRouter,
+  HttpServerError,
+  HttpServerResponse,
+  type HttpServerRequest
+} from "effect/http"
 import { HttpApi, HttpApiEndpoint, HttpApiGroup, HttpApiSchema, HttpApiSwagger, OpenApi } from "effect/http-api"
 import type { Challenge } from "../../../src/challenges/Challenge.ts"
+import * as HttpStatus from "../../../src/protocol/HttpStatus.ts"
 import { parseJson } from "../../../src/protocol/Json.ts"
 import { Init } from "../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import { type Payload, toJson } from "../../../src/protocol/Payload.ts"
 import type { AnyRpc } from "../../../src/protocol/Rpc.ts"
-import { MalformedRequest, NotSupported, catalogue, toBody, type RpcError } from "../../../src/protocol/RpcError.ts"
+import { MalformedRequest, catalogue, toBody, type RpcError } from "../../../src/protocol/RpcError.ts"
+import { crashOf } from "../../../src/services/node/Handlers.ts"
 import type { Transport } from "../../../src/services/transport/Transport.ts"
 import { payloadOf } from "../../data/Bodies.ts"
 import type { Lease } from "../../nats/Lease.ts"
@@ -41,9 +49,11 @@ export const serveNode = Effect.fn("serveNode")(function* (
     }
   })
   const calls = challenge === undefined ? anyRoutes(client) : routesOf(challenge, node, client)
-  yield* Layer.build(Listener.serve(calls, address, "port 0", announce))
+  yield* Layer.build(Listener.serve(calls, address, access, "port 0", announce))
   return local.transport
 })
+
+const access: Listener.Access = { takesAnyHost: true, refuse: (reason) => ownRefusal("forbidden", reason) }
 
 const routesOf = ({ id, title, workload }: Challenge, node: NodeId, client: LocalClient.LocalClient) => {
   const { rpcs, summary = "" }: AnyWorkload = workloads[workload]
@@ -52,14 +62,15 @@ const routesOf = ({ id, title, workload }: Challenge, node: NodeId, client: Loca
 
 /** `POST /<type>` for every type except `init`, which only the cluster may send. */
 const anyRoutes = (client: LocalClient.LocalClient) => {
-  const unknown = refusal(new NotSupported({ text: "there is no such call, expected a POST to /<type>" }), 404)
-  return HttpRouter.add("*", "/*", (request) =>
+  const unknown = noSuchCall("/<type>")
+  const posts = HttpRouter.add("*", "/*", (request) =>
     Effect.flatMap(HttpRouter.params, ({ "*": type = "" }) =>
       request.method !== "POST" || type === "" || type === Init.type
         ? Effect.succeed(unknown)
         : answer(client, type, request)
     )
   )
+  return Layer.merge(posts, answeringFailures(unknown))
 }
 
 const make = (title: string, description: string, calls: ReadonlyArray<AnyRpc>) => {
@@ -87,27 +98,12 @@ const endpoint = ({ documentation, reply, request, type }: AnyRpc) =>
 const withExample = (schema: Schema.Codec<unknown, unknown>, example: unknown = {}): Schema.Top =>
   toJson(schema).annotate({ examples: [example] })
 
-/**
- * The HTTP status for an error code. After 4xx and 503, the request had no effect; it can be retried after 503. After
- * 500 and 504, the outcome is unknown.
- */
-const statusOf = (code: number): number => statuses.find(({ codes }) => codes.includes(code))?.status ?? 500
-
-const statuses = [
-  { status: 400, codes: [12] },
-  { status: 404, codes: [20] },
-  { status: 409, codes: [14, 21, 22, 30] },
-  { status: 501, codes: [10] },
-  { status: 502, codes: [1] },
-  { status: 503, codes: [11] },
-  { status: 504, codes: [0] }
-]
-
 /** The error codes of each status, for the page. */
-const errors = Object.entries(Array.groupBy(catalogue(), ({ code }) => String(statusOf(code)))).map(([status, known]) =>
-  Schema.Struct({ code: Schema.Literals(known.map(({ code }) => code)), text: Schema.String })
-    .annotate({ description: known.map(({ code, meaning }) => `${code}: ${meaning}`).join(" ") })
-    .pipe(HttpApiSchema.status(Number(status)))
+const errors = Object.entries(Array.groupBy(catalogue(), ({ code }) => String(HttpStatus.ofCode(code)))).map(
+  ([status, known]) =>
+    Schema.Struct({ code: Schema.Literals(known.map(({ code }) => code)), text: Schema.String })
+      .annotate({ description: known.map(({ code, meaning }) => `${code}: ${meaning}`).join(" ") })
+      .pipe(HttpApiSchema.status(Number(status)))
 )
 
 /**
@@ -126,21 +122,46 @@ export const routes = (
     HttpRouter.route("POST", `/${type}`, (request) => answer(client, type, request))
   )
   const paths = calls.map(({ type }) => `/${type}`).join(", ")
-  const unknown = refusal(new NotSupported({ text: `there is no such call, expected a POST to one of: ${paths}` }), 404)
   return Layer.mergeAll(
     HttpRouter.addAll(posts),
     HttpRouter.add("GET", "/openapi.json", HttpServerResponse.jsonUnsafe(OpenApi.fromApi(api))),
     HttpApiSwagger.layer(api, { path: "/" }),
     HttpRouter.add("GET", "/favicon.ico", HttpServerResponse.empty()),
-    HttpRouter.add("*", "/:call", unknown)
+    answeringFailures(noSuchCall(`one of: ${paths}`))
   )
+}
+
+/**
+ * Gives a `code` and a `text` to the responses that Effect would leave empty. Above all, Effect answers a request with
+ * 503 if the server stops meanwhile, although the node may have executed that request.
+ */
+const answeringFailures = (unknown: HttpServerResponse.HttpServerResponse) =>
+  HttpRouter.middleware(
+    (handler) =>
+      handler.pipe(
+        Effect.catchCauseIf(isRouteNotFound, () => Effect.succeed(unknown)),
+        Effect.catchCauseIf(
+          (cause) => !Cause.hasFails(cause),
+          (cause) => {
+            const crash = refusal(crashOf(cause, "the node stopped while it worked on this"))
+            // A stopping server waits for its connections to close.
+            return Effect.succeed(HttpServerResponse.setHeader(crash, "connection", "close"))
+          }
+        )
+      ),
+    { global: true }
+  )
+
+const isRouteNotFound = (cause: Cause.Cause<unknown>): boolean => {
+  const error = Cause.squash(cause)
+  return HttpServerError.isHttpServerError(error) && error.reason._tag === "RouteNotFound"
 }
 
 const answer = (client: LocalClient.LocalClient, type: string, request: HttpServerRequest.HttpServerRequest) =>
   Effect.gen(function* () {
     const text = yield* Effect.mapError(request.text, ({ reason }) =>
       reason._tag === "RequestParseError" && reason.reason === "BodyTooLarge"
-        ? refusal(new MalformedRequest({ text: `expected at most ${ByteSize.format(Listener.maxBodySize)}` }), 413)
+        ? ownRefusal("tooLarge", `expected at most ${ByteSize.format(Listener.maxBodySize)}`)
         : refusal(new MalformedRequest({ text: "the request cannot be read" }))
     )
     const reply = Effect.flatMap(Effect.fromResult(parse(text)), (payload) => client.call(type, payload))
@@ -158,5 +179,13 @@ const parse = (text: string): Result.Result<Payload, MalformedRequest> => {
     : Result.fail(new MalformedRequest({ text: "expected a JSON object" }))
 }
 
-const refusal = (error: RpcError, status = statusOf(error.code)) =>
-  HttpServerResponse.jsonUnsafe(payloadOf(toBody(error)), { status })
+const refusal = (error: RpcError) =>
+  HttpServerResponse.jsonUnsafe(payloadOf(toBody(error)), { status: HttpStatus.ofCode(error.code) })
+
+/** Refuses a request that has not reached the node. */
+const ownRefusal = (kind: keyof typeof HttpStatus.refusals, text: string) => {
+  const { code, status } = HttpStatus.refusals[kind]
+  return HttpServerResponse.jsonUnsafe({ code, text }, { status })
+}
+
+const noSuchCall = (paths: string) => ownRefusal("noSuchCall", `there is no such call, expected a POST to ${paths}`)

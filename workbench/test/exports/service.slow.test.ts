@@ -20,22 +20,24 @@ const linesOf = (page: string, pattern: RegExp) =>
 const writer = `
 import * as NodeHttpClient from "@effect/platform-node/NodeHttpClient"
 import { Effect, ManagedRuntime } from "effect"
-import { connect } from "./raftLockClient.ts"
+import { RpcClient } from "glomers/client"
+import { Locks } from "./raftLock.ts"
 const runtime = ManagedRuntime.make(NodeHttpClient.layerUndici)
-const withNode = await runtime.runPromise(connect(process.argv.slice(2)))
+const locks = await runtime.runPromise(RpcClient.make(Locks, process.argv.slice(2)))
 let isOver = false
 process.stdin.on("end", () => (isOver = true)).resume()
 for (let n = 0; !isOver; n++) {
-  const call = withNode((node) => node.acquire({ lock: "w" + n, owner: "writer", lease_ms: 3_600_000 }))
+  const call = locks.acquire({ lock: "w" + n, owner: "writer", lease_ms: 3_600_000 })
   const outcome = Effect.match(call, { onSuccess: ({ token }) => token, onFailure: (error) => error.definite ? "refused" : "unknown" })
   console.log(await Effect.runPromise(Effect.delay(outcome, 10)))
 }
 await runtime.dispose()`
 
 const wrongField = `
-import { connect } from "./raftLockClient.ts"
 import { Effect } from "effect"
-export const call = Effect.flatMap(connect([]), (withNode) => withNode((node) => node.holder({ name: "a" })))`
+import { RpcClient } from "glomers/client"
+import { Locks } from "./raftLock.ts"
+export const call = Effect.flatMap(RpcClient.make(Locks, []), (locks) => locks.holder({ name: "a" }))`
 
 const until = (isTrue: () => boolean) =>
   Effect.repeat(Effect.sync(isTrue), { until: Boolean, schedule: Schedule.spaced(50) })

@@ -19,6 +19,11 @@ const reporter = ErrorReporter.make(({ error, fiber }) =>
   fiber.getRef(Console.Console).error(`glomers: ${error.stack ?? error.message}`)
 )
 
+const access: Listener.Access = {
+  takesAnyHost: false,
+  refuse: (error) => HttpServerResponse.jsonUnsafe({ error }, { status: 403 })
+}
+
 /** Serves until interrupted. Fails with `CannotRun` if the store does not exist or the port is taken. */
 export const serveStore = Effect.fn("serveStore")(function* ({ host, port, store }: Input<typeof parameters>) {
   // The default store is created if necessary, since the page can start the first run.
@@ -29,7 +34,7 @@ export const serveStore = Effect.fn("serveStore")(function* ({ host, port, store
     yield* Console.log(`${url} shows the runs in ${store}. Ctrl-C ends it.`)
     yield* remark(isLocal ? [] : ["warning: anyone who can reach this machine can view runs and start tests."])
   })
-  const server = Listener.serve(Layer.provide(routes, Store.layer(store)), { host, port }, "--port 0", announce)
+  const server = Listener.serve(Layer.provide(routes, Store.layer(store)), { host, port }, access, "--port 0", announce)
   return yield* Layer.launch(Layer.provide(server, ErrorReporter.layer([reporter])))
 })
 

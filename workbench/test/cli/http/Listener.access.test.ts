@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Headers } from "effect/http"
-import { isForeign, isOwnHost } from "../../../cli/http/Listener.ts"
+import { isForeign, isOwnHost, refusalOf } from "../../../cli/http/Listener.ts"
 
 describe("a request's host", () => {
   it.each(["127.0.0.1:8080", "localhost:8080", "LOCALHOST", "[::1]:8080", "192.168.1.7", "build-box:80"])(
@@ -36,4 +36,25 @@ describe("a request that changes something", () => {
     { origin: "null" },
     { "sec-fetch-site": "cross-site" }
   ])("is refused from elsewhere: %j", (headers) => assert.isTrue(isForeign(Headers.fromInput({ host, ...headers }))))
+})
+
+const isTaken = (method: "GET" | "HEAD" | "POST", headers: object, takesAnyHost = true) =>
+  refusalOf({ method, headers: Headers.fromInput({ host: "locks", ...headers }) }, "0.0.0.0", takesAnyHost) ===
+  undefined
+
+describe("a request for an unknown host name", () => {
+  it.each([{}, { "sec-fetch-mode": "cors" }])("is taken from a program, but only by a node: %j", (headers) => {
+    assert.isTrue(isTaken("POST", headers))
+    assert.isFalse(isTaken("POST", headers, false))
+  })
+
+  it.each([
+    ["POST", { origin: "http://locks" }],
+    ["POST", { origin: "null" }],
+    ["POST", { "sec-fetch-site": "same-origin" }],
+    ["GET", {}],
+    ["HEAD", {}]
+  ] as const)("is refused if a rebound page could send it: %s %j", (method, headers) =>
+    assert.isFalse(isTaken(method, headers))
+  )
 })

@@ -56,8 +56,16 @@ describe.skipIf(!NatsServer.isInstalled).each(Object.entries(commands))("%s --ht
       }
       assert.match(yield* post(`${url}/echo`, "{}"), /^400 {"code":12,"text":"echo: Missing key/)
       assert.match(yield* post(`${url}/init`, '{"node_id":"n7","node_ids":["n7"]}'), /^404 {"code":10/)
-      assert.match(yield* post(`${url}/echo`, echo, { origin: "http://other.example" }), /^403 .*own pages/)
-      assert.match(yield* post(`${url}/echo`, echo, { host: "other.example" }), /^403 .*only accepts/)
+      assert.match(
+        yield* post(`${url}/echo`, echo, { origin: "http://other.example" }),
+        /^403 {"code":10,"text":".*own pages/
+      )
+      const rebound = { host: "other.example", origin: "http://other.example" }
+      assert.match(yield* post(`${url}/echo`, echo, rebound), /^403 {"code":10,"text":".*only accepts/)
+      assert.strictEqual(yield* post(`${url}/echo`, echo, { host: "my_locks.default.svc:80" }), `200 ${echo}`)
+      for (const path of ["", "%zz", "echo/more", "x".repeat(200)]) {
+        assert.match(yield* post(`${url}/${path}`, echo), /^(404|501) {"code":10,"text":"/, path)
+      }
       assert.deepStrictEqual(yield* (yield* RpcClient.make(Echo, url)).echo({ echo: [1] }), { echo: [1] })
     })
   )

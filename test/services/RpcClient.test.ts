@@ -1,0 +1,122 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Cause, Effect, Fiber, Schedule } from "effect"
+import { HttpClient, HttpClientResponse } from "effect/http"
+import { TestClock } from "effect/testing"
+import { RpcClient } from "../../src/client.ts"
+import { Counter } from "../../src/protocol.ts"
+import { withTime } from "../support/services/settle.ts"
+
+const behaviours = {
+  up: Effect.sync(() => Response.json({ value: 7 })),
+  busy: Effect.sync(() => Response.json({ code: 11, text: "busy" }, { status: 503 })),
+  refusing: Effect.sync(() => Response.json({ code: 22, text: "no" }, { status: 409 })),
+  crashing: Effect.sync(() => Response.json({ code: 13, text: "died" }, { status: 500 })),
+  frozen: Effect.never
+}
+
+/** A client of fake nodes, whose behaviour a test can change. Each node is named by one letter. */
+const clientOf = Effect.fnUntraced(function* (
+  nodes: Record<string, keyof typeof behaviours>,
+  options?: RpcClient.Options
+) {
+  const tried: Array<string> = []
+  const http = HttpClient.make((request, { host }) => {
+    tried.push(host)
+    return Effect.map(behaviours[nodes[host]!], (response) => HttpClientResponse.fromWeb(request, response))
+  })
+  const urls = Object.keys(nodes).map((name) => `http://${name}`)
+  const client = yield* Effect.provideService(RpcClient.make(Counter, urls, options), HttpClient.HttpClient, http)
+  const outcome = Effect.match(client.read({}), { onSuccess: () => "ok", onFailure: ({ _tag }) => _tag })
+  /** Calls once. Returns the nodes that were tried since the last such call, and the outcome. */
+  const call = Effect.map(withTime(outcome), (tag) => `${tried.splice(0).join("")} ${tag}`)
+  return { call, nodes, outcome }
+})
+
+describe("RpcClient with several nodes", () => {
+  it.effect("tries one node after another, and stays with the node that answered", () =>
+    Effect.gen(function* () {
+      const { call, nodes } = yield* clientOf({ a: "busy", b: "busy", c: "up" })
+      assert.strictEqual(yield* call, "abc ok")
+      nodes["a"] = "up"
+      assert.strictEqual(yield* call, "c ok")
+      nodes["c"] = "busy"
+      assert.strictEqual(yield* call, "ca ok")
+    })
+  )
+
+  it.effect("passes a definite error on, and stays with its node", () =>
+    Effect.gen(function* () {
+      const { call } = yield* clientOf({ a: "busy", b: "refusing", c: "up" })
+      assert.deepStrictEqual([yield* call, yield* call], ["ab PreconditionFailed", "b PreconditionFailed"])
+    })
+  )
+
+  it.effect.each([
+    ["crashing", "Crash"],
+    ["frozen", "Timeout"]
+  ] as const)("does not repeat a call at a %s node, and begins the next call elsewhere", ([behaviour, tag]) =>
+    Effect.gen(function* () {
+      const { call } = yield* clientOf({ a: "busy", b: behaviour, c: "up" }, { timeout: 250 })
+      assert.deepStrictEqual([yield* call, yield* call], [`ab ${tag}`, "c ok"])
+    })
+  )
+
+  it.effect("gets past a frozen node if its caller has a shorter timeout", () =>
+    Effect.gen(function* () {
+      const { call, outcome } = yield* clientOf({ a: "frozen", b: "up" })
+      yield* withTime(Effect.timeoutOption(outcome, 50))
+      assert.strictEqual(yield* call, "ab ok")
+    })
+  )
+
+  it.effect.each([2, 3, 4])("moves on by one node if %s calls fail together", (count) =>
+    Effect.gen(function* () {
+      const { call, outcome } = yield* clientOf({ a: "frozen", b: "up", c: "up" }, { timeout: 50 })
+      yield* withTime(Effect.replicateEffect(outcome, count, { concurrency: "unbounded" }))
+      assert.strictEqual(yield* call, `${"a".repeat(count)}b ok`)
+    })
+  )
+
+  it.effect("does not return to a node because of an old call's late failure", () =>
+    Effect.gen(function* () {
+      const { call, nodes, outcome } = yield* clientOf({ a: "frozen", b: "busy", c: "up" })
+      const old = yield* Effect.forkChild(outcome, { startImmediately: true })
+      yield* TestClock.adjust(10)
+      nodes["a"] = "busy"
+      assert.strictEqual(yield* call, "aabc ok")
+      yield* Fiber.interrupt(old)
+      assert.strictEqual(yield* call, "c ok")
+    })
+  )
+
+  it.effect("fails with the last refusal if the time runs out between attempts, or the schedule ends", () =>
+    Effect.gen(function* () {
+      const late = yield* clientOf({ a: "busy", b: "busy" }, { timeout: 450 })
+      assert.strictEqual(yield* late.call, "ababa TemporarilyUnavailable")
+      const ended = yield* clientOf({ a: "busy", b: "busy" }, { schedule: Schedule.recurs(2) })
+      assert.strictEqual(yield* ended.call, "aba TemporarilyUnavailable")
+    })
+  )
+
+  it.effect("never denies the effect of an attempt that begins as the time runs out", () =>
+    Effect.gen(function* () {
+      for (const timeout of [99, 100, 101]) {
+        const { call } = yield* clientOf({ a: "busy", b: "frozen" }, { timeout })
+        assert.oneOf(yield* call, ["a TemporarilyUnavailable", "a Timeout", "ab Timeout"])
+      }
+    })
+  )
+
+  it.effect("sends a call once if it has one URL", () =>
+    Effect.gen(function* () {
+      assert.strictEqual(yield* (yield* clientOf({ a: "busy" })).call, "a TemporarilyUnavailable")
+    })
+  )
+
+  it.effect("needs a URL", () =>
+    Effect.gen(function* () {
+      const cause = yield* Effect.flip(Effect.sandbox(clientOf({})))
+      assert.include(Cause.pretty(cause), "at least one node")
+    })
+  )
+})
