@@ -5,7 +5,7 @@ import type { EventLoop } from "./EventLoop.ts"
 /** A time in milliseconds, or the name of a mark. */
 type Time = string | number | undefined
 
-interface Options {
+export interface Options {
   readonly start?: Time
   readonly end?: Time
   readonly duration?: number
