@@ -1,6 +1,6 @@
 /**
  * The shell of a state machine: one fiber owns the state, takes events from a bounded queue, and performs their
- * actions.
+ * actions. The events of one turn of the scheduler form a batch, which one step handles, so they can share their work.
  *
  * No other fiber reaches the state, so `step` may change it in place, and a caller that is interrupted cannot leave a
  * step half performed. A defect stops the node, because the state may then be inconsistent.
@@ -16,8 +16,8 @@ export interface Machine<Event> {
   /** Queues an event, and waits while the queue is full. Use it only where the number of waiting senders is bounded. */
   send(event: Event): Effect.Effect<void>
   /**
-   * Queues an event without waiting. Returns false if the queue is full, or the machine has stopped. An idle machine is
-   * woken at once, so a burst of input does not fill the queue before the machine has run.
+   * Queues an event without waiting. Returns false if the queue is full, or the machine has stopped. A full batch wakes
+   * an idle machine at once, so a burst of input does not fill the queue before the machine has run.
    */
   offer(event: Event): Effect.Effect<boolean>
   /** Queues an event after each delay of a schedule. Replaces a running timer of the same name. */
@@ -28,17 +28,18 @@ export interface Machine<Event> {
 
 export interface Definition<State, Event, Action> {
   readonly state: State
-  /** Applies an event synchronously and deterministically. `now` is in milliseconds, and never decreases. */
-  readonly step: (state: State, event: Event, now: number) => ReadonlyArray<Action>
+  /** Applies a batch of events synchronously and deterministically. `now` is in milliseconds, and never decreases. */
+  readonly step: (state: State, events: ReadonlyArray<Event>, now: number) => ReadonlyArray<Action>
   /** Performs an action without waiting, which would block steps. An event that it returns is handled at once. */
   readonly perform: (action: Action) => Effect.Effect<Event | void>
-  /** Runs once an event of the queue has been handled, with all of its actions. */
+  /** Runs once a batch of the queue has been handled, with all of its actions. */
   readonly onHandled?: (() => void) | undefined
 }
 
-/** Makes a machine whose queue holds `capacity` events. Closing the scope stops its timers. */
+/** Makes a machine whose queue holds `capacity` events, and a batch `maxBatch`. Closing the scope stops its timers. */
 export const make = Effect.fnUntraced(function* <Event>(
-  capacity: number
+  capacity: number,
+  maxBatch: number
 ): Effect.fn.Return<Machine<Event>, never, Timers | Scope.Scope> {
   const timers = yield* Timers
   const events = yield* Queue.bounded<Event>(capacity)
@@ -47,22 +48,29 @@ export const make = Effect.fnUntraced(function* <Event>(
 
   return {
     run: ({ onHandled, perform, state, step }) => {
-      const handle: (event: Event) => Effect.Effect<void> = Effect.fnUntraced(function* (event) {
-        for (const action of step(state, event, yield* nowMillis)) {
+      const handle: (batch: ReadonlyArray<Event>) => Effect.Effect<void> = Effect.fnUntraced(function* (batch) {
+        for (const action of step(state, batch, yield* nowMillis)) {
           const result = yield* perform(action)
           if (result !== undefined) {
-            yield* handle(result)
+            yield* handle([result])
           }
         }
       })
-      const next = Effect.flatMap(Queue.take(events), handle)
+      const next = Effect.flatMap(Queue.takeBetween(events, 1, maxBatch), handle)
       return Effect.forever(onHandled === undefined ? next : Effect.map(next, onHandled), { disableYield: true }).pipe(
         Effect.ensuring(Effect.andThen(Queue.shutdown(events), FiberMap.clear(running))),
         haltOnDefect
       )
     },
     send,
-    offer: (event) => Effect.sync(() => Queue.offerUnsafe(events, event)).pipe(Effect.tap(Queue.flush(events))),
+    offer: (event) =>
+      Effect.sync(() => {
+        const isQueued = Queue.offerUnsafe(events, event)
+        if (Queue.sizeUnsafe(events) >= Math.min(maxBatch, capacity)) {
+          Queue.flushUnsafe(events)
+        }
+        return isQueued
+      }),
     startTimer: (name, schedule, event) => {
       const timer = Effect.scoped(Effect.andThen(timers.recur(name, schedule, send(event)), Effect.never))
       return Effect.asVoid(FiberMap.run(running, name, timer))

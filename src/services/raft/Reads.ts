@@ -19,9 +19,9 @@ import { emit, type Leader, send, type Server } from "./ServerState.ts"
 
 // The side of the node that a client has asked
 
-export const onReadWanted = (server: Server, number: number): void => {
-  server.reads.last = Math.max(server.reads.last, number)
-  askLeader(server)
+export const onReadWanted = ({ reads }: Server, number: number): void => {
+  reads.last = Math.max(reads.last, number)
+  reads.hasNew = true
 }
 
 export const areWaiting = ({ reads }: Server): boolean => reads.last > reads.released
@@ -29,6 +29,7 @@ export const areWaiting = ({ reads }: Server): boolean => reads.last > reads.rel
 /** Asks the leader, if one is known, which entry this node must apply before it may answer its waiting reads. */
 export const askLeader = (server: Server): void => {
   const { incarnation, leader, settings } = server
+  server.reads.hasNew = false
   if (leader === undefined || !areWaiting(server)) {
     return
   }

@@ -139,6 +139,8 @@ interface OwnReads {
   /** Reads are numbered. These are the number of the latest read, and of the latest read that may be answered. */
   last: number
   released: number
+  /** Whether the current step has a read about which it has not asked the leader yet. */
+  hasNew: boolean
   /** The leader's answers to reads, each of which waits until the entry that it names has been applied. */
   answers: ReadonlyArray<ReadAnswer>
 }
@@ -169,7 +171,7 @@ export const make = (settings: Settings, persistent: Persistent, incarnation: In
   incarnation,
   pending: new Map(),
   outgoing: { queued: new Set(), sent: 0, arrived: 0, isAnswered: false },
-  reads: { last: 0, released: 0, answers: [] },
+  reads: { last: 0, released: 0, hasNew: false, answers: [] },
   forwardedTo: undefined
 })
 

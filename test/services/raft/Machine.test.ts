@@ -12,16 +12,19 @@ import { invariant } from "../../../src/services/shared/invariant.ts"
 /** Every event has two actions, which take a second each. The first action of "question" results in "answer". */
 const start = Effect.fnUntraced(function* (capacity = 10) {
   const done: Array<string> = []
-  const machine = yield* Machine.make<string>(capacity)
+  const machine = yield* Machine.make<string>(capacity, 1)
   const perform = (action: string) =>
     Effect.map(Effect.sleep(1000), () => (done.push(action), action === "question 1" ? "answer" : undefined))
   const fiber = yield* Effect.forkScoped(
-    machine.run({ state: undefined, step: (_, event) => [`${event} 1`, `${event} 2`], perform })
+    machine.run({ state: undefined, step: (_, [event]) => [`${event} 1`, `${event} 2`], perform })
   )
   return { done, fiber, machine }
 })
 
-const step = (_: undefined, event: string) => (invariant(event !== "bad", "no event is bad"), [])
+const step = (_: undefined, events: ReadonlyArray<string>) => (
+  invariant(!events.includes("bad"), "no event is bad"),
+  []
+)
 
 describe("a machine", () => {
   it.effect("performs all actions of a step before the next event, and handles an action's result at once", () =>
@@ -32,6 +35,23 @@ describe("a machine", () => {
       yield* withTime(Effect.sleep("6 seconds"))
       assert.deepStrictEqual(done, ["question 1", "answer 1", "answer 2", "question 2", "next 1", "next 2"])
     }).pipe(Effect.provide(Timers.layer))
+  )
+
+  // The project `fibers` must not repeat this test, because its switches between fibers end a turn at any moment.
+  it.effect(
+    "handles the events of one turn in one step, and a full batch before the turn ends",
+    () =>
+      Effect.gen(function* () {
+        const batches: Array<string> = []
+        const machine = yield* Machine.make<string>(3, 3)
+        const record = (_: undefined, events: ReadonlyArray<string>) => (batches.push(events.join("")), [])
+        yield* Effect.forkScoped(machine.run({ state: undefined, step: record, perform: () => Effect.void }))
+        yield* settle
+        assert.notInclude(yield* Effect.forEach("abcdefgh", machine.offer), false)
+        yield* settle
+        assert.deepStrictEqual(batches, ["abc", "def", "gh"])
+      }).pipe(Effect.provide(Timers.layer)),
+    { repeats: 0 }
   )
 
   it.effect("queues as many events as its capacity, and then refuses an offer and delays a sender", () =>
@@ -76,7 +96,7 @@ describe("a machine", () => {
     Effect.gen(function* () {
       const layer = Layer.unwrap(
         Effect.gen(function* () {
-          const machine = yield* Machine.make<string>(1)
+          const machine = yield* Machine.make<string>(1, 1)
           yield* Effect.forkScoped(machine.run({ state: undefined, step, perform: () => Effect.void }))
           return Echo.toLayer({ echo: () => Effect.andThen(machine.send("bad"), Effect.never) })
         })

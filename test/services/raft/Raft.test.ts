@@ -1,4 +1,16 @@
 import { assert, describe, it } from "@effect/vitest"
+it.effect("shares its question to the leader with the other reads of its turn", () =>
+  Effect.gen(function* () {
+    const { cluster, upToDate } = yield* start()
+    const fibers = yield* inOneTurn(Array.replicate(upToDate("n1"), 20))
+    assert.deepStrictEqual(yield* withTime(Fiber.joinAll(fibers)), Array.replicate("ok", 20))
+    assert.lengthOf(
+      typesOf(cluster).filter((type) => type === "list ReadIndex"),
+      1
+    )
+  })
+)
+
 import { Array, Duration, Effect, Exit, Fiber, Layer, Schema, SchemaGetter } from "effect"
 import { TestClock } from "effect/testing"
 import { maxJsonDepth, maxLineLength } from "../../../src/protocol/Limits.ts"
@@ -98,6 +110,21 @@ describe("a command", () => {
     })
   )
 
+  it.effect("is sent while the commands of earlier turns are unanswered", () =>
+    Effect.gen(function* () {
+      const { cluster, submit } = yield* start()
+      yield* cluster.lose(({ body }) => body.type === "list Appended")
+      const before = cluster.sent.length
+      yield* Effect.forEach(["a", "b", "c"], (item) => Effect.andThen(inBackground(submit("n0", item)), settle))
+      assert.lengthOf(
+        typesOf(cluster)
+          .slice(before)
+          .filter((type) => type === "list AppendEntries"),
+        6
+      )
+    })
+  )
+
   it.effect("fails definitely without a leader, and indefinitely once a leader may have it", () =>
     Effect.gen(function* () {
       const { cluster, lists, submit, upToDate } = yield* start()
@@ -193,6 +220,36 @@ describe("a command", () => {
       assert.strictEqual(yield* withTime(submit("n0", " ")), "MalformedRequest")
       assert.strictEqual(yield* withTime(submit("n1", "next")), 1)
       assert.deepStrictEqual([lists["n0"], lists["n1"]], [["next"], ["next"]])
+    })
+  )
+})
+
+// The project `fibers` must not repeat these tests, because its switches between fibers end a turn at any moment.
+describe("the requests of one turn", { repeats: 0 }, () => {
+  const numbers = Array.range(1, 20)
+
+  it.effect.each([
+    ["n0", 4],
+    ["n1", 6]
+  ] as const)("share the messages of one command: %s", ([id, messages]) =>
+    Effect.gen(function* () {
+      const { cluster, submit } = yield* start()
+      const before = cluster.sent.length
+      const fibers = yield* Effect.forEach(numbers, (number) => inBackground(submit(id, number)))
+      assert.deepStrictEqual(yield* withTime(Fiber.joinAll(fibers)), numbers)
+      assert.strictEqual(cluster.sent.length - before, messages)
+    })
+  )
+
+  it.effect("share the question of one read", () =>
+    Effect.gen(function* () {
+      const { cluster, upToDate } = yield* start()
+      const fibers = yield* Effect.forEach(numbers, () => inBackground(upToDate("n1")))
+      assert.deepStrictEqual(yield* withTime(Fiber.joinAll(fibers)), Array.replicate("ok", numbers.length))
+      assert.lengthOf(
+        typesOf(cluster).filter((type) => type === "list ReadIndex"),
+        1
+      )
     })
   )
 })

@@ -17,6 +17,10 @@ describe("servers under random faults", () => {
     assertRecovers(runWithFaults(seed, settingOf(seed)), seed)
   )
 
+  it.each(seeds(10))("do so if a step handles a batch of events: seed %s", (seed) =>
+    assertRecovers(runWithFaults(seed, { ...settingOf(seed), turnMillis: 20 }), seed)
+  )
+
   // Two commands fill the window, so most lost commands are found by an inquiry.
   const limits = makeLimits({ raftWindowCharacters: 200, journalCharacters: 600 })
 

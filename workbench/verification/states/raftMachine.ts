@@ -112,7 +112,7 @@ export const make = ({
       const run = (event: RaftEvent.Event): void => {
         const { server } = node
         const before = server.role._tag === "Leader" ? server.term : -1
-        const stepped = Result.try(() => step(server, event, node.now))
+        const stepped = Result.try(() => step(server, [event], node.now))
         if (Result.isFailure(stepped)) {
           return void facts.push({ stops: String(stepped.failure) })
         }

@@ -26,6 +26,9 @@ export interface Machine {
   /** The commands for which clients wait, by number. */
   readonly pending: Map<number, string>
   lastCommand: number
+  lastRead: number
+  /** The events of the next batch. */
+  readonly queue: Array<Event>
   /** The incarnation, or 0 while the machine is down. */
   life: number
 }
@@ -44,6 +47,8 @@ export interface Setting {
   readonly hasLeases?: boolean
   readonly limits?: NodeLimits
   readonly step?: typeof Server.step
+  /** The mean time for which a machine collects events for one step. By default each event has a step of its own. */
+  readonly turnMillis?: number
 }
 
 interface Task {
@@ -59,7 +64,14 @@ const durable = ({ disk, synced }: Machine) => {
   return Persistent.recover(kept.slice(Math.max(0, kept.findLastIndex(Array.isArray))).flat())
 }
 
-export const make = ({ hasLeases = false, chance, limits = defaultLimits, size, step = Server.step }: Setting) => {
+export const make = ({
+  hasLeases = false,
+  chance,
+  limits = defaultLimits,
+  size,
+  step = Server.step,
+  turnMillis = 0
+}: Setting) => {
   const nodeIds = Array.from({ length: size }, (_, index) => NodeId.make(`n${index}`))
   const invariants = Invariants.make(size)
   /** The pending tasks, the latest first. */
@@ -96,6 +108,8 @@ export const make = ({ hasLeases = false, chance, limits = defaultLimits, size, 
     reads: new Map(),
     pending: new Map(),
     lastCommand: 0,
+    lastRead: 0,
+    queue: [],
     life: 0
   }))
 
@@ -172,7 +186,7 @@ export const make = ({ hasLeases = false, chance, limits = defaultLimits, size, 
         machine.state = [...(action.elements as ReadonlyArray<string>)]
         return invariants.onRestore(machine.state)
       case "TakeSnapshot":
-        return run(index, { _tag: "SnapshotTaken", elements: [...state] })
+        return handle(index, [{ _tag: "SnapshotTaken", elements: [...state] }])
       case "Readable":
         for (const [read, atLeast] of machine.reads) {
           if (action.first <= read && read <= action.last) {
@@ -198,10 +212,20 @@ export const make = ({ hasLeases = false, chance, limits = defaultLimits, size, 
     }
   }
 
+  /** Queues an event. Its batch is handled at once, or after `turnMillis` on average. */
   const run = (index: number, event: Event): void => {
+    const machine = machines[index]!
+    if (turnMillis === 0) {
+      handle(index, [event])
+    } else if (machine.queue.push(event) === 1) {
+      later(machine, chance.exponential(turnMillis), () => handle(index, machine.queue.splice(0)))
+    }
+  }
+
+  const handle = (index: number, events: ReadonlyArray<Event>): void => {
     const { server } = machines[index]!
     const before = invariants.before(server)
-    const actions = step(server, event, now)
+    const actions = step(server, events, now)
     const countOnDisks = (position: RaftLog.Position) =>
       machines.filter((machine) => RaftLog.has(durable(machine).log, position)).length
     invariants.after(server, before, countOnDisks)
@@ -243,9 +267,8 @@ export const make = ({ hasLeases = false, chance, limits = defaultLimits, size, 
     },
 
     read: (index: number) => {
-      const { reads, server } = machines[index]!
-      const read = server.reads.last + 1
-      reads.set(read, invariants.shown)
+      const read = ++machines[index]!.lastRead
+      machines[index]!.reads.set(read, invariants.shown)
       run(index, { _tag: "ReadWanted", number: read })
     },
 
@@ -256,6 +279,7 @@ export const make = ({ hasLeases = false, chance, limits = defaultLimits, size, 
       machine.disk = disk.slice(0, synced + chance.integerBelow(disk.length - synced + 1))
       machine.synced = machine.disk.length
       machine.timers.clear()
+      machine.queue.length = 0
       machine.reads.clear()
       machine.pending.clear()
       machine.life = 0
@@ -266,6 +290,7 @@ export const make = ({ hasLeases = false, chance, limits = defaultLimits, size, 
       machine.life = ++lives
       machine.server = begin(index, durable(machine))
       machine.lastCommand = 0
+      machine.lastRead = 0
       machine.state = [...(machine.server.snapshot.elements as ReadonlyArray<string>)]
       run(index, { _tag: "Started" })
     },

@@ -11,5 +11,11 @@ describe("step", () => {
         assertRecovers(runWithFaults(seed, { hasLeases }), seed)
       }
     })
+
+    it(`does so in batches of events: ${reads}`, options, () => {
+      for (const seed of sweep(300)) {
+        assertRecovers(runWithFaults(seed, { hasLeases, turnMillis: 20 }), seed)
+      }
+    })
   }
 })
