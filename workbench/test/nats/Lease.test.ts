@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Effect } from "effect"
+import { Duration, Effect, Fiber, Latch } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Bucket from "../../nats/Bucket.ts"
 import { Heartbeat } from "../../nats/connect.ts"
 import * as Lease from "../../nats/Lease.ts"
-import { jetStream } from "../../nats/Nats.ts"
+import { jetStream, Nats } from "../../nats/Nats.ts"
 import { ClusterName } from "../../nats/NatsCluster.ts"
 import * as NatsServer from "../../testbed/NatsServer.ts"
 
@@ -22,6 +22,32 @@ describe.skipIf(!NatsServer.isInstalled)("the lease of a node", () => {
       const api = yield* jetStream
       const account = yield* Effect.promise(() => api.jetstreamManager().then((manager) => manager.getAccountInfo()))
       assert.strictEqual(account.consumers, 0)
+    }).pipe(
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected),
+      Effect.provideService(Lease.LeaseTime, Duration.minutes(10))
+    )
+  )
+
+  it.live("confirms the answers of one turn by one round trip, and a later answer by a round trip of its own", () =>
+    Effect.gen(function* () {
+      const { connection } = yield* Nats
+      const { answering } = yield* Lease.take(cluster, nodes, nodes[0])
+      const flush = connection.flush.bind(connection)
+      const [hasBegun, mayEnd] = [yield* Latch.make(), Promise.withResolvers<void>()]
+      let roundTrips = 0
+      connection.flush = () => {
+        hasBegun.openUnsafe()
+        return ++roundTrips === 1 ? mayEnd.promise.then(flush) : flush()
+      }
+      const answer = (number: number) => Effect.forkChild(answering(Effect.succeed(number)), { startImmediately: true })
+      const together = yield* Effect.forEach([1, 2, 3], answer)
+      yield* hasBegun.await
+      assert.strictEqual(yield* Fiber.join(yield* answer(4)), 4)
+      assert.isEmpty(together.flatMap((fiber) => fiber.pollUnsafe() ?? []))
+      mayEnd.resolve()
+      assert.deepStrictEqual(yield* Fiber.joinAll(together), [1, 2, 3])
+      assert.strictEqual(roundTrips, 2)
     }).pipe(
       Effect.scoped,
       Effect.provide(NatsServer.layerConnected),

@@ -3,15 +3,17 @@
  * power failure. A node that continued would build on values that no other node can read.
  *
  * A bucket loses its last entries first, so a process remembers only the newest entry that it has read or written. It
- * must not replace a lost entry by a later one. With one server, `Lease.ts` prevents that by a check after each
+ * must not replace a lost entry by a later one. With one server, `Renewal.ts` prevents that by a check after each
  * reconnection. Among several servers, the bucket's server can restart while the connection lasts, so the remembered
  * entry is checked each time before it is replaced.
  */
-import { Deferred, Effect, Schedule } from "effect"
-import * as Policy from "../../src/services/Policy.ts"
-import * as Bucket from "./Bucket.ts"
-import { Nats } from "./Nats.ts"
-import { NoAnswer } from "./NatsError.ts"
+import { Deferred, Duration, Effect, Schedule } from "effect"
+import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import * as Policy from "../../../src/services/Policy.ts"
+import * as Bucket from "../Bucket.ts"
+import { Nats } from "../Nats.ts"
+import { NoAnswer } from "../NatsError.ts"
+import { LeaseLost, LeaseTime } from "./Terms.ts"
 
 /** Watches the buckets that are opened with its `observer`. */
 export const make = Effect.gen(function* () {
@@ -51,14 +53,30 @@ export const make = Effect.gen(function* () {
     })
   }
 
+  const checkAll = Effect.suspend(() => Effect.forEach([...newest.keys()], check, { discard: true }))
+
   return {
     observer,
     /** Succeeds if all buckets still have their newest entries. */
-    check: Effect.suspend(() => Effect.forEach([...newest.keys()], check, { discard: true })),
-    /** Waits until a bucket is found to have lost data, and returns its name. */
-    noticed: Deferred.await(noticed)
+    check: checkAll,
+    /**
+     * Checks the buckets regularly until the scope closes, and returns the effect that fails once one has lost data.
+     * This is no part of a renewal, so the node keeps its lease while only a store's server is down.
+     */
+    watch: Effect.fnUntraced(function* (node: NodeId) {
+      const period = Duration.toMillis(yield* LeaseTime) / 3
+      yield* Effect.ignore(checkAll).pipe(Effect.delay(period), Effect.forever, Effect.forkScoped)
+      return Effect.flatMap(Deferred.await(noticed), (store) => Effect.fail(lostData(node, store)))
+    })
   }
 })
+
+const lostData = (node: NodeId, store: string): LeaseLost =>
+  new LeaseLost({
+    text:
+      `the server has lost data that ${node} has read or written (${store}): it has an older state, ` +
+      `from a backup or after a power failure. Start ${node} again to continue from there`
+  })
 
 const isLost = Effect.fnUntraced(
   function* (name: string, entry: Bucket.Entry) {
