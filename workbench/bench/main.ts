@@ -12,12 +12,13 @@ import { node } from "./node.ts"
 import { pinpoint } from "./pinpoint.ts"
 import { planted } from "./planted.ts"
 import { search } from "./search.ts"
+import { service } from "./service.ts"
 import { soak } from "./soak.ts"
 import { workbench } from "./workbench.ts"
 
 Command.make("bench").pipe(
   Command.withDescription("Measure the built program"),
-  Command.withSubcommands([node, client, chaos, workbench, checkers, search, planted, pinpoint, soak, fuzz]),
+  Command.withSubcommands([node, client, service, chaos, workbench, checkers, search, planted, pinpoint, soak, fuzz]),
   Command.run({ version: "" }),
   Effect.provide(NodeServices.layer),
   NodeRuntime.runMain
