@@ -36,11 +36,20 @@ export interface Definition<State, Event, Action> {
   readonly onHandled?: (() => void) | undefined
 }
 
-/** Makes a machine whose queue holds `capacity` events, and a batch `maxBatch`. Closing the scope stops its timers. */
-export const make = Effect.fnUntraced(function* <Event>(
-  capacity: number,
-  maxBatch: number
-): Effect.fn.Return<Machine<Event>, never, Timers | Scope.Scope> {
+export interface Options<Event> {
+  /** The maximum number of events in the queue, and in a batch. */
+  readonly capacity: number
+  readonly maxBatch: number
+  /** Whether an offered event gains nothing from a batch, and so wakes an idle machine at once. */
+  readonly isUrgent: (event: Event) => boolean
+}
+
+/** Makes a machine. Closing the scope stops its timers. */
+export const make = Effect.fnUntraced(function* <Event>({
+  capacity,
+  isUrgent,
+  maxBatch
+}: Options<Event>): Effect.fn.Return<Machine<Event>, never, Timers | Scope.Scope> {
   const timers = yield* Timers
   const events = yield* Queue.bounded<Event>(capacity)
   const running = yield* FiberMap.make<string>()
@@ -66,7 +75,7 @@ export const make = Effect.fnUntraced(function* <Event>(
     offer: (event) =>
       Effect.sync(() => {
         const isQueued = Queue.offerUnsafe(events, event)
-        if (Queue.sizeUnsafe(events) >= Math.min(maxBatch, capacity)) {
+        if (isUrgent(event) || Queue.sizeUnsafe(events) >= Math.min(maxBatch, capacity)) {
           Queue.flushUnsafe(events)
         }
         return isQueued

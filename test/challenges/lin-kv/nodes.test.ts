@@ -121,6 +121,21 @@ describe("a store over Raft", () => {
     })
   )
 
+  it.effect("answers a burst of more reads than may wait, if it holds a lease", () =>
+    Effect.gen(function* () {
+      const cluster = yield* start("leases")
+      yield* cluster.call("n0", KeyValue.write, { key: 1, value: 2 })
+      const node = cluster.node("n0")
+      const count = defaultLimits.raftWaiters * 1.5
+      const read = (msg_id: number) => node.deliver("c2", "n0", { type: "read", msg_id, key: 1 })
+      yield* Effect.forEach(Array.range(1, count), read).pipe(
+        Effect.provideService(Scheduler.PreventSchedulerYield, true)
+      )
+      yield* withTime(node.call(KeyValue.read, { key: 1 }))
+      assert.strictEqual(node.sent.filter(({ body }) => body.type === "read_ok").length, count + 1)
+    })
+  )
+
   it.effect("recovers all keys from its snapshot", () =>
     Effect.gen(function* () {
       const cluster = yield* start("raft", { nodes: 1 })

@@ -9,10 +9,12 @@ import { settle, withTime } from "../../support/services/settle.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
 import { invariant } from "../../../src/services/shared/invariant.ts"
 
+const isUrgent = (event: string) => event === "!"
+
 /** Every event has two actions, which take a second each. The first action of "question" results in "answer". */
 const start = Effect.fnUntraced(function* (capacity = 10) {
   const done: Array<string> = []
-  const machine = yield* Machine.make<string>(capacity, 1)
+  const machine = yield* Machine.make<string>({ capacity, maxBatch: 1, isUrgent })
   const perform = (action: string) =>
     Effect.map(Effect.sleep(1000), () => (done.push(action), action === "question 1" ? "answer" : undefined))
   const fiber = yield* Effect.forkScoped(
@@ -39,17 +41,17 @@ describe("a machine", () => {
 
   // The project `fibers` must not repeat this test, because its switches between fibers end a turn at any moment.
   it.effect(
-    "handles the events of one turn in one step, and a full batch before the turn ends",
+    "handles the events of one turn in one step, and a full or urgent batch before the turn ends",
     () =>
       Effect.gen(function* () {
         const batches: Array<string> = []
-        const machine = yield* Machine.make<string>(3, 3)
+        const machine = yield* Machine.make<string>({ capacity: 3, maxBatch: 3, isUrgent })
         const record = (_: undefined, events: ReadonlyArray<string>) => (batches.push(events.join("")), [])
         yield* Effect.forkScoped(machine.run({ state: undefined, step: record, perform: () => Effect.void }))
         yield* settle
-        assert.notInclude(yield* Effect.forEach("abcdefgh", machine.offer), false)
+        assert.notInclude(yield* Effect.forEach("abcdefg!hi", machine.offer), false)
         yield* settle
-        assert.deepStrictEqual(batches, ["abc", "def", "gh"])
+        assert.deepStrictEqual(batches, ["abc", "def", "g!", "hi"])
       }).pipe(Effect.provide(Timers.layer)),
     { repeats: 0 }
   )
@@ -96,7 +98,7 @@ describe("a machine", () => {
     Effect.gen(function* () {
       const layer = Layer.unwrap(
         Effect.gen(function* () {
-          const machine = yield* Machine.make<string>(1, 1)
+          const machine = yield* Machine.make<string>({ capacity: 1, maxBatch: 1, isUrgent })
           yield* Effect.forkScoped(machine.run({ state: undefined, step, perform: () => Effect.void }))
           return Echo.toLayer({ echo: () => Effect.andThen(machine.send("bad"), Effect.never) })
         })
