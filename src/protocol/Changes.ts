@@ -1,5 +1,5 @@
 /** Compares a value with the value that is read back from its JSON. */
-import { Equal } from "effect"
+import { Equal, Redacted } from "effect"
 import { isPlain } from "./JsonText.ts"
 
 export type Path = ReadonlyArray<string | number>
@@ -52,7 +52,11 @@ const otherClass: ReadonlyArray<Change> = [{ path: [], kind: "class" }]
 const classOf = (value: object): unknown => Object.getPrototypeOf(value) ?? Object.prototype
 
 const partsOf = (value: Container): Container =>
-  value instanceof Map || value instanceof Set ? ([...value] as {}) : value
+  value instanceof Map || value instanceof Set
+    ? ([...value] as {})
+    : Redacted.isRedacted(value)
+      ? { label: value.label, value: Redacted.value(value) }
+      : value
 
 export type Container = Readonly<Record<string | number, unknown>>
 

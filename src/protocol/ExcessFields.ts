@@ -1,5 +1,17 @@
 /** Finds the fields of a value that its schema does not declare, and therefore does not write. */
-import { Array, Effect, Hash, Iterable, Option, Predicate, Result, Schema, type SchemaIssue } from "effect"
+import {
+  Array,
+  Effect,
+  Hash,
+  Iterable,
+  Option,
+  Predicate,
+  Redacted,
+  Result,
+  Schema,
+  SchemaAST,
+  type SchemaIssue
+} from "effect"
 import { isContainer } from "./Changes.ts"
 import * as StoredSchema from "./StoredSchema.ts"
 
@@ -9,16 +21,21 @@ export interface ExcessField {
 }
 
 /**
- * Lists those fields, except for functions and `undefined`, which are no data. Beside such a field, a union without
- * tags also lists the fields that only some of its members declare.
+ * Lists those fields of a value that fits its schema, except for functions and `undefined`, which are no data. Inside a
+ * `Redacted`, a path has only the field's own name, because the keys that lead to it may be secret.
  */
-export const of = <A>(schema: Schema.Codec<A, unknown>, value: A): ReadonlyArray<ExcessField> => {
-  const options = { errors: "all", onExcessProperty: "error", reportInput: true } as const
-  const encoded = Schema.encodeUnknownResult(StoredSchema.forWriting(schema))(value, options)
-  return Result.isSuccess(encoded) ? [] : fieldsIn(encoded.failure.issue, [])
-}
+export const of = <A>(schema: Schema.Codec<A, unknown>, value: A): ReadonlyArray<ExcessField> =>
+  fieldsOf(Schema.encodeUnknownResult(StoredSchema.forWriting(schema))(value, options)) ?? []
 
-const fieldsIn = (issue: SchemaIssue.Issue, path: ExcessField["path"]): ReadonlyArray<ExcessField> => {
+const options = { errors: "all", onExcessProperty: "error", reportInput: true } as const
+
+/** The excess fields of a value, or `undefined` if the value does not fit even without them. */
+type Found = ReadonlyArray<ExcessField> | undefined
+
+const fieldsOf = (parsed: Result.Result<unknown, Schema.SchemaError>): Found =>
+  Result.isSuccess(parsed) ? [] : fieldsIn(parsed.failure.issue, [])
+
+const fieldsIn = (issue: SchemaIssue.Issue, path: ExcessField["path"]): Found => {
   switch (issue._tag) {
     case "UnexpectedKey":
       return issue.input === undefined || Predicate.isFunction(issue.input) ? [] : [{ path, value: issue.input }]
@@ -27,12 +44,33 @@ const fieldsIn = (issue: SchemaIssue.Issue, path: ExcessField["path"]): Readonly
     case "Encoding":
       return fieldsIn(issue.issue, path)
     case "AnyOf":
-    case "Composite":
-      return issue.issues.flatMap((inner) => fieldsIn(inner, path))
+      // A union counts as its member that declares the most fields.
+      return issue.issues
+        .map((inner) => fieldsIn(inner, path))
+        .filter(Predicate.isNotUndefined)
+        .toSorted((one, other) => one.length - other.length)[0]
+    case "Composite": {
+      if (Redacted.isRedacted(issue.input) && SchemaAST.isDeclaration(issue.ast)) {
+        return fieldsInRedacted(issue.ast, issue.input, path)
+      }
+      const parts = issue.issues.map((inner) => fieldsIn(inner, path))
+      return parts.every(Predicate.isNotUndefined) ? parts.flat() : undefined
+    }
     default:
-      return []
+      return undefined
   }
 }
+
+/** The schema of a `Redacted` hides the issues of its content. So the content is parsed again on its own. */
+const fieldsInRedacted = (
+  { typeParameters: [content] }: SchemaAST.Declaration,
+  redacted: Redacted.Redacted<unknown>,
+  outer: ExcessField["path"]
+): Found =>
+  content &&
+  fieldsOf(
+    Schema.decodeUnknownResult(Schema.make<Schema.Codec<unknown>>(content))(Redacted.value(redacted), options)
+  )?.map(({ path, value }) => ({ path: [...outer, ...path.slice(-1)], value }))
 
 /** The first of these fields that a rebuilt state does not have with the same name and value, at any place. */
 export const firstMissing = (
@@ -78,6 +116,9 @@ const smallParts = 100
 const partsOf = (value: object): Iterable<unknown> => {
   if (isCollection(value)) {
     return Array.isArray(value) ? value : Iterable.take(value, maxItems)
+  }
+  if (Redacted.isRedacted(value)) {
+    return [Result.getOrUndefined(Result.try(() => Redacted.value(value)))]
   }
   const toJson = (): unknown => ("toJSON" in value && Predicate.isFunction(value.toJSON) ? value.toJSON() : value)
   const json = Result.getOrElse(Result.try(toJson), () => value)

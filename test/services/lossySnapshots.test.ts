@@ -1,6 +1,6 @@
 /** A fold keeps its log instead of a snapshot or a checkpoint from which its state would not be rebuilt. */
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Cause, Chunk, DateTime, Effect, Exit, Fiber, HashMap, Layer, Option, Schema } from "effect"
+import { Array, Cause, Chunk, DateTime, Effect, Exit, Fiber, HashMap, Layer, Option, Redacted, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { Folded, Rpc, Rpcs, TestNode } from "../../src/index.ts"
 import { Raft } from "../../src/raft.ts"
@@ -102,6 +102,22 @@ const lossy: ReadonlyArray<Design & { name: string; warning: RegExp }> = [
     element: Schema.HashMap(Schema.String, Tens),
     toElement: (count) => HashMap.make(["all", split(count)]),
     toCount: (all) => join(HashMap.getUnsafe(all, "all"))
+  },
+  ...[Schema.Redacted, Schema.RedactedFromValue].flatMap((redacted) =>
+    [undefined, "login"].map((label) => ({
+      name: `a field inside ${redacted.name} with the label ${label}`,
+      warning: /^(?!.*secret).*would lose the field \[0\]\.ones\./s,
+      element: redacted(Schema.Record(Schema.String, Tens), { label }),
+      toElement: (count: number) => Redacted.make({ secret: split(count) }, { label }),
+      toCount: (all: any) => join(Redacted.value<any>(all).secret)
+    }))
+  ),
+  {
+    name: "a redacted field that comes back with another value",
+    warning: /would lose the field \[0\]\.ones\./,
+    element: Tens,
+    toElement: (count) => ({ tens: Math.floor(count / 10), ones: Redacted.make(count % 10) }),
+    toCount: ({ tens }) => 10 * tens
   }
 ]
 
@@ -153,6 +169,7 @@ const harmless: ReadonlyArray<Design & { name: string }> = [
       byId: new Map([[1, turn++ % 2 ? { count } : { count, owner: undefined }]])
     })
   },
+  { name: "a secret that it computes again", toElement: (count: number) => ({ count, key: Redacted.make([count]) }) },
   { name: "a function", toElement: (count: number) => ({ count, get: () => count }) },
   { name: "a field that is undefined", toElement: (count: number) => ({ count, note: undefined }) }
 ].map((design) => Object.assign(design, { element: Count, toCount: ({ count }: { count: number }) => count }))
@@ -203,42 +220,122 @@ describe.each(Object.entries(kinds))("a %s fold", (_, open) => {
   )
 })
 
-describe("a replica whose snapshot would lose a field", () => {
-  it.effect("warns, and still helps a restarted peer, which would otherwise stay empty", () =>
+const merge = (all: any, entries: any) => ({
+  ...Object.fromEntries(entries.map((it: any) => [it.id, it])),
+  ...all
+})
+
+describe("a replica whose snapshot would lose data", () => {
+  const corrected = { ...lossy[0]!, element: Schema.Struct(Exact.fields) }
+
+  /** Starts two nodes that run `program.design`, which a test may change before a restart. n0 adds 29 times. */
+  const start = Effect.fnUntraced(function* (design: Design, durability: "memory" | "synced" = "synced") {
+    const [log, program] = [LogRecorder.make(), { design }]
+    const options = { nodes: 2, durability, settings: outsideOfTests(log.layer) }
+    const cluster = yield* TestCluster.start(() => layerOf(kinds.gossip(program.design)), options)
+    yield* Effect.andThen(Effect.replicateEffect(cluster.call("n0", Calls.add, {}), 29), TestClock.adjust("1 minute"))
+    const countAt = (id: string) =>
+      TestClock.adjust("1 minute").pipe(
+        Effect.andThen(cluster.call(id, Calls.count, {})),
+        Effect.match({ onSuccess: ({ count }) => count, onFailure: () => 0 })
+      )
+    const warnings = () => log.entries.filter(({ text }) => text.includes("needs a snapshot")).map(({ text }) => text)
+    return { cluster, countAt, program, warnings }
+  })
+
+  it.effect.each([...lossy, misread])("serves none without $name, and both nodes say why once", (design) =>
     Effect.gen(function* () {
-      const log = LogRecorder.make()
-      const settings = outsideOfTests(log.layer)
-      const cluster = yield* TestCluster.start(layerOf(kinds.gossip(lossy[0]!)), {
-        settings,
-        onFailure: () => Effect.void
-      })
-      yield* Effect.andThen(Effect.replicateEffect(cluster.call("n0", Calls.add, {}), 29), TestClock.adjust("1 minute"))
-      yield* Effect.andThen(cluster.restart("n1"), TestClock.adjust("2 seconds"))
-      assert.strictEqual((yield* cluster.call("n1", Calls.count, {})).count, 20)
-      assert.isTrue(log.entries.some(({ text }) => /needs a snapshot.* would lose the field \[0\]\.ones/.test(text)))
+      const { cluster, countAt, warnings } = yield* start(design, "memory")
+      yield* cluster.restart("n1")
+      assert.deepStrictEqual([yield* countAt("n1"), yield* countAt("n0")], [0, 29])
+      const [ofServer, ofPeer, ...others] = warnings()
+      assert.match(ofServer!, design.warning)
+      assert.match(ofPeer!, /Could not use a snapshot of n0/)
+      assert.match(ofPeer!, design.warning)
+      assert.isEmpty(others)
     })
   )
 
-  const stamped = {
-    name: "a field",
-    warning: /would lose the field \[0\]\.turn\./,
-    element: Tens,
-    toElement: (count: number) => ({ tens: Math.floor(count / 10), turn: turn++ }),
-    toCount: join
-  }
-
-  it.effect.each([stamped, misread])("stores a peer's snapshot that its log lacks, even without $name", (design) =>
+  it.effect("serves none without a field that a misread union would hide from the check", () =>
     Effect.gen(function* () {
-      const log = LogRecorder.make()
-      const options = { durability: "synced", settings: outsideOfTests(log.layer) } as const
-      const cluster = yield* TestCluster.start(layerOf(kinds.gossip(design)), options)
-      yield* Effect.andThen(Effect.replicateEffect(cluster.call("n0", Calls.add, {}), 29), TestClock.adjust("1 minute"))
-      yield* cluster.replaceDisk("n1")
-      yield* Effect.andThen(cluster.restart("n1"), TestClock.adjust("2 seconds"))
-      assert.strictEqual((yield* cluster.call("n1", Calls.count, {})).count, 20)
-      yield* Effect.andThen(cluster.crash("n0"), cluster.restart("n1"))
-      assert.strictEqual((yield* cluster.call("n1", Calls.count, {})).count, 20)
-      assert.isTrue(log.entries.some(({ text }) => text.includes("needs a snapshot") && design.warning.test(text)))
+      const element = Schema.Struct({ ...Tens.fields, id: Schema.Union([Schema.BigInt, Schema.String]) })
+      const design: Design = { element, toElement: (count) => ({ ...split(count), id: "7" }), toCount: join }
+      const { cluster, countAt } = yield* start(design, "memory")
+      assert.strictEqual(yield* Effect.andThen(cluster.restart("n1"), countAt("n1")), 0)
     })
+  )
+
+  it.effect("helps its peer once the program is corrected", () =>
+    Effect.gen(function* () {
+      const { cluster, countAt, program } = yield* start(lossy[0]!)
+      yield* Effect.andThen(cluster.replaceDisk("n1"), cluster.restart("n1"))
+      assert.strictEqual(yield* countAt("n1"), 0)
+      program.design = corrected
+      yield* Effect.andThen(cluster.restart("n1"), cluster.restart("n0"))
+      assert.strictEqual(yield* countAt("n1"), 29)
+    })
+  )
+
+  it.effect("merges no snapshot whose checkpoint would lose a field of its own items", () =>
+    Effect.gen(function* () {
+      // The element of n0 is right, and the older program of n1 lacks the field of its own writes.
+      const Entry = Schema.Struct({ id: Schema.Int, note: Schema.optionalKey(Schema.String) })
+      const Notes = Rpcs.make(
+        Rpc.make("put", { request: Entry.fields }),
+        Rpc.make("all", { reply: { all: Schema.Any } })
+      )
+      const elements: Record<string, AnySchema> = { n0: Entry, n1: Schema.Struct({ id: Schema.Int }) }
+      const notes = (id: string) =>
+        Replicated.gossip("notes", {
+          initial: {},
+          item: Entry,
+          apply: (all, entry) => merge(all, [entry]),
+          element: elements[id]!,
+          snapshot: Object.values,
+          merge
+        }).pipe(
+          Effect.map(({ modify, peek }) => ({
+            put: (entry: any) => modify(() => [{}, Option.some(entry)]),
+            all: () => Effect.map(peek, (all) => ({ all }))
+          })),
+          Notes.toLayer,
+          Layer.provide([Topology.layer(Topology.direct), Flush.layer(Flush.immediately)])
+        )
+      const log = LogRecorder.make()
+      const cluster = yield* TestCluster.start(notes, {
+        nodes: 2,
+        durability: "synced",
+        settings: outsideOfTests(log.layer)
+      })
+      yield* Effect.andThen(cluster.call("n0", Notes.put, { id: 1 }), TestClock.adjust("1 minute"))
+      // n1 loses its disk, and takes a write while its requests for a snapshot are lost. Its items never arrive.
+      let mayFetch = false
+      yield* cluster.lose(({ body, src }) =>
+        body.type.startsWith("snapshot")
+          ? !mayFetch && src === "n1"
+          : JSON.stringify(body).includes("veg") && src === "n1"
+      )
+      yield* Effect.andThen(cluster.replaceDisk("n1"), cluster.restart("n1"))
+      yield* cluster.call("n1", Notes.put, { id: 2, note: "veg" })
+      mayFetch = true
+      yield* TestClock.adjust("1 minute")
+      elements["n1"] = Entry
+      yield* Effect.andThen(cluster.restart("n1"), TestClock.adjust("1 minute"))
+      const { all } = yield* cluster.call("n1", Notes.all, {})
+      assert.deepStrictEqual(all, { 1: { id: 1 }, 2: { id: 2, note: "veg" } })
+      assert.isTrue(log.entries.some(({ text }) => /Could not use a snapshot of n0.* lose the field/.test(text)))
+    })
+  )
+
+  it.effect.each([lossy[0]!, misread])(
+    "serves one without $name if it is not strict, and its peer stores it",
+    (design) =>
+      Effect.gen(function* () {
+        const { cluster, countAt } = yield* start({ ...design, strict: false })
+        yield* Effect.andThen(cluster.replaceDisk("n1"), cluster.restart("n1"))
+        assert.strictEqual(yield* countAt("n1"), 20)
+        yield* Effect.andThen(cluster.crash("n0"), cluster.restart("n1"))
+        assert.strictEqual(yield* countAt("n1"), 20)
+      })
   )
 })

@@ -91,7 +91,7 @@ const lastAcknowledged = (server: Server): ReadonlyArray<number> =>
 
 /** Raises the index up to which to compact, until the applied entries that stay take a small share of the journal. */
 const withinJournal = ({ applied, journal, log }: Server, lowest: number): number =>
-  lastBeyond(log, [lowest, applied], journal.capacity / 16, LogCapacity.heapBytesOf)
+  lastBeyond(log, [lowest, applied], journal.share / 16, LogCapacity.heapBytesOf)
 
 /**
  * The highest index above `lowest` whose entry and all later entries up to `highest` exceed `room`, or else `lowest`.

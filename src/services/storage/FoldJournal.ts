@@ -7,7 +7,10 @@ import type { StorageError } from "./StorageError.ts"
 
 export interface FoldJournal<Item>
   extends
-    Pick<Journal.Journal<Schema.Json>, "appendUnsafe" | "hasUnwrittenUnsafe" | "refusalUnsafe" | "sync">,
+    Pick<
+      Journal.Journal<Schema.Json>,
+      "appendUnsafe" | "hasUnwrittenUnsafe" | "refusalUnsafe" | "sync" | "usageUnsafe"
+    >,
     Pick<FoldCodec.ItemCodec<Item>, "writeOrThrow"> {
   /**
    * Replaces all records by the items of `compact`, if the journal has grown long. `rebuild` returns the items of the

@@ -8,7 +8,7 @@ import { replaceFile } from "./FileWrites.ts"
 import { StorageError } from "./StorageError.ts"
 import * as StoredFormat from "./StoredFormat.ts"
 
-export const format: StoredFormat.StoredFormat = { name: "journals", version: 1, since: "0.13.0" }
+const format: StoredFormat.StoredFormat = { name: "journals", version: 1, since: "0.13.0" }
 
 /** The log in the file `<name>.log`. */
 export const Entry = Schema.Struct({

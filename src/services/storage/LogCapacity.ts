@@ -3,12 +3,13 @@
  * so a log can outgrow the heap although the running node's state is small.
  *
  * One measure, {@link heapBytesOf}, decides both when a journal needs a checkpoint and when it is full. So a journal
- * takes every record for as long as its state and that record each need at most a quarter of the capacity.
+ * takes every record for as long as its state and that record each need at most a quarter of the capacity. The journals
+ * of one node share one capacity.
  */
-import { Context, Predicate } from "effect"
+import { Context, Iterable, Predicate } from "effect"
 import * as HeapLimit from "./HeapLimit.ts"
 
-/** The bytes of memory that the records of one log may need. By default it follows the limit of the process's heap. */
+/** The bytes of memory for a node's journals together, or for a plain log. By default it follows the heap's limit. */
 export const LogCapacity = Context.Reference<number>("glomers/services/LogCapacity", {
   // A browser has no `process`, and its disks are simulated.
   defaultValue: () => (globalThis.process === undefined ? Infinity : capacityOf(HeapLimit.of(process)))
@@ -55,30 +56,64 @@ const bytesOfText = (text: string): number => text.length * (hasWideCharacter.te
 
 const hasWideCharacter = /[\u0100-\uffff]/
 
-/** The memory that a journal may need, and that it needs now. */
+/** The memory that the records of an open journal need. */
+export interface Claim {
+  /** For the records that it had when it was opened. */
+  readonly opened: number
+  /** For all its records, once its latest checkpoint has been written. */
+  used(): number
+  /** For those of these records that are on the disk. */
+  stored(): number
+}
+
+/**
+ * The claims of a node's open journals. `NodeProgram` provides the set, and outside a node each journal is on its own.
+ * The set is not in a `Ref`, because journals read it within a step.
+ */
+export const Claims = Context.Reference<Set<Claim> | undefined>("glomers/services/LogCapacity/Claims", {
+  defaultValue: () => undefined
+})
+
+export const sumOf = (claims: Iterable<Claim>, bytesOf: (claim: Claim) => number): number =>
+  Iterable.reduce(claims, 0, (sum, claim) => sum + bytesOf(claim))
+
+/** The memory that a node's journals may need, and that they need now, as one of those journals sees it. */
 export interface Usage {
   readonly capacity: number
-  /** The memory for all records, including those that are not on the disk yet. */
+  /** The memory for the records of all journals, including those that are not on the disk yet. */
   readonly used: number
-  /** The part of `used` that a further checkpoint is not expected to free: the state in the last checkpoint. */
+  /** The part of `used` that a checkpoint of this journal is not expected to free: its state, and other journals. */
   readonly kept: number
+  /** The part of the capacity by which this journal schedules its checkpoints. A single journal has all of it. */
+  readonly share: number
+}
+
+/** The usage of a journal whose records need `own` bytes, of which its last checkpoint had `state` bytes. */
+export const usageOf = (capacity: number, claims: ReadonlySet<Claim>, own: number, state: number): Usage => {
+  const used = Math.max(
+    own,
+    sumOf(claims, (claim) => claim.used())
+  )
+  // A large state gets a larger share, because its checkpoints cost more.
+  const share = claims.size > 1 ? state + (capacity - state) / claims.size : capacity
+  return { capacity, used, kept: used - own + state, share }
 }
 
 /** The usage of a node without a journal. */
-export const unbounded: Usage = { capacity: Infinity, used: 0, kept: 0 }
+export const unbounded: Usage = { capacity: Infinity, used: 0, kept: 0, share: Infinity }
 
 /** Whether a journal has room for this JSON. */
 export const fits = ({ capacity, used }: Usage, json: unknown): boolean => used + heapBytesOf(json) <= capacity
 
 /**
- * Whether a journal needs a checkpoint in order to keep its room. It must have grown by a share of the capacity, so a
- * state that is too large is not written again for every record. That share is smaller once the reserve is in use.
+ * Whether a journal needs a checkpoint in order to keep its room. It must have grown by a part of its share, so a
+ * state that is too large is not written again for every record. That part is smaller once the reserve is in use.
  */
-export const isCrowded = ({ capacity, kept, used }: Usage): boolean =>
-  used >= capacity / 2 && used - kept >= capacity / (used > capacity ? 16 : 4)
+export const isCrowded = ({ capacity, kept, share, used }: Usage): boolean =>
+  used >= capacity / 2 && used - kept >= share / (used > capacity ? 16 : 4)
 
 /**
- * The limit of a journal's file, which needed `opened` bytes at the node's start. A full journal refuses the writes of
+ * The limit for the files of all journals, which needed `opened` bytes at first. A full journal refuses the writes of
  * clients, but still stores the records of its peers, and the votes without which Raft cannot take a snapshot.
  */
 export const withReserve = (capacity: number, opened: number): number =>
@@ -86,5 +121,5 @@ export const withReserve = (capacity: number, opened: number): number =>
 
 /** Says why a log takes no further record. */
 export const isFull = (file: string): string =>
-  `${file} is full: with more records, this node could not read it at its next start. ` +
+  `${file} is full: with more records, this node could not read its data at its next start. ` +
   "Restart the node with a larger heap, by NODE_OPTIONS=--max-old-space-size=<MiB>"

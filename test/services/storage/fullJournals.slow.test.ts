@@ -4,7 +4,7 @@ import { Array, Effect, Layer, Random, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { LogCapacity } from "../../../src/services/storage/LogCapacity.ts"
 import * as LogRecorder from "../../support/services/LogRecorder.ts"
-import { type Entry, type Kind, layer, Registers } from "../../support/services/registers.ts"
+import { type Entry, type Kind, layerOfTables, Registers } from "../../support/services/registers.ts"
 import { withTime } from "../../support/services/settle.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 
@@ -25,36 +25,38 @@ const shapes = [
   (bytes: number) => Array.makeBy(bytes / 258, () => ({ a: [] }))
 ]
 
+const startTables = Effect.fnUntraced(function* (tables: ReadonlyArray<Kind>, nodes: number, first = capacity) {
+  const [now, log] = [{ capacity: first, snapshots: 0 }, LogRecorder.make()]
+  const limit = Layer.effect(
+    LogCapacity,
+    Effect.sync(() => now.capacity)
+  )
+  const settings = Layer.merge(Layer.fresh(limit), log.layer)
+  const cluster = yield* TestCluster.start(
+    layerOfTables(tables, () => void now.snapshots++),
+    { nodes, durability: "synced", settings }
+  )
+  const { nodeIds } = cluster
+  /** Sends the entries at once, to all nodes in turn. */
+  const write = (...entries: ReadonlyArray<Entry>) =>
+    withTime(
+      Effect.forEach(entries, (entry) => cluster.node(nodeIds[entry.version % nodes]!).call(Registers.write, entry), {
+        concurrency: "unbounded"
+      })
+    )
+  const restartAll = Effect.andThen(
+    Effect.forEach(nodeIds, cluster.crash),
+    Effect.forEach(nodeIds, (id) => cluster.restart(id))
+  )
+  const readAll = Effect.andThen(
+    TestClock.adjust("10 seconds"),
+    Effect.forEach(nodeIds, (id) => Effect.map(cluster.call(id, Registers.read, {}), ({ entries }) => entries))
+  )
+  return { log, now, readAll, restartAll, write }
+})
+
 describe.each(clusters)("a $kind fold on $nodes nodes", ({ kind, nodes }) => {
-  const start = Effect.fnUntraced(function* (first = capacity) {
-    const [now, log] = [{ capacity: first, snapshots: 0 }, LogRecorder.make()]
-    const limit = Layer.effect(
-      LogCapacity,
-      Effect.sync(() => now.capacity)
-    )
-    const settings = Layer.merge(Layer.fresh(limit), log.layer)
-    const cluster = yield* TestCluster.start(
-      layer(kind, () => void now.snapshots++),
-      { nodes, durability: "synced", settings }
-    )
-    const { nodeIds } = cluster
-    /** Sends the entries at once, to all nodes in turn. */
-    const write = (...entries: ReadonlyArray<Entry>) =>
-      withTime(
-        Effect.forEach(entries, (entry) => cluster.node(nodeIds[entry.version % nodes]!).call(Registers.write, entry), {
-          concurrency: "unbounded"
-        })
-      )
-    const restartAll = Effect.andThen(
-      Effect.forEach(nodeIds, cluster.crash),
-      Effect.forEach(nodeIds, (id) => cluster.restart(id))
-    )
-    const readAll = Effect.andThen(
-      TestClock.adjust("10 seconds"),
-      Effect.forEach(nodeIds, (id) => Effect.map(cluster.call(id, Registers.read, {}), ({ entries }) => entries))
-    )
-    return { log, now, readAll, restartAll, write }
-  })
+  const start = (first?: number) => startTables([kind], nodes, first)
 
   it.effect.prop(
     "takes any mix of texts, lists and overwrites, if its state needs a quarter of the capacity",
@@ -130,6 +132,60 @@ describe.each(clusters)("a $kind fold on $nodes nodes", ({ kind, nodes }) => {
       const before = now.snapshots
       yield* Effect.forEach(Array.range(100, 159), (version) => write({ key: 1, version, value }))
       assert.isAtMost(now.snapshots - before, 5 * nodes)
+    })
+  )
+})
+
+const mixes: ReadonlyArray<{ tables: ReadonlyArray<Kind>; nodes: number }> = [
+  ...clusters.map(({ kind, nodes }) => ({ tables: Array.replicate(kind, 4), nodes })),
+  { tables: ["local", "gossip", "raft", "local"], nodes: 1 }
+]
+
+const entryOf = (key: number, version = key) => ({ key, version, value: shapes[0]!(capacity / 50) })
+
+describe.each(mixes)("the folds $tables on $nodes nodes", ({ nodes, tables }) => {
+  it.effect("share one capacity, and then refuse writes with error 11", () =>
+    Effect.gen(function* () {
+      const { readAll, restartAll, write } = yield* startTables(tables, nodes)
+      let stored = 0
+      while (stored < 100 && (yield* Effect.isSuccess(write(entryOf(stored))))) {
+        stored++
+      }
+      assert.isAbove(stored, 30)
+      assert.isBelow(stored, 50)
+      assert.strictEqual((yield* Effect.flip(write(entryOf(stored))))._tag, "TemporarilyUnavailable")
+      const expected = Array.makeBy(stored, (key) => entryOf(key))
+      assert.deepStrictEqual(yield* Effect.andThen(restartAll, readAll), Array.replicate(expected, nodes))
+    })
+  )
+
+  it.effect.prop(
+    "take any overwrites, if their states together need an eighth of the capacity",
+    [Schema.Int],
+    ([seed]) =>
+      Effect.gen(function* () {
+        const { restartAll, write } = yield* startTables(tables, nodes)
+        const value = shapes[0]!(capacity / 8 / tables.length - 700)
+        // A fold gets a series of writes, and then keeps its records while the other folds need room.
+        for (let version = 0, round = 1; round <= 10; round++) {
+          const key = yield* Random.nextIntBetween(0, tables.length - 1)
+          const series = Array.makeBy(yield* Random.nextIntBetween(1, 20), () => ({ key, version: ++version, value }))
+          yield* Effect.forEach(series, (each) => write(each))
+          yield* round % 6 === 0 ? restartAll : Effect.void
+        }
+      }).pipe(Effect.scoped, Random.withSeed(seed)),
+    { arbitrary: { runs: 10 } }
+  )
+
+  it.effect("open although each journal has taken nearly the whole capacity, and take writes again", () =>
+    Effect.gen(function* () {
+      const { now, readAll, restartAll, write } = yield* startTables(tables, nodes, Infinity)
+      yield* Effect.forEach(Array.range(0, 159), (version) => write(entryOf(version % 4, version)))
+      now.capacity = capacity
+      yield* restartAll
+      const expected = Array.makeBy(4, (key) => entryOf(key, 156 + key))
+      assert.deepStrictEqual(yield* readAll, Array.replicate(expected, nodes))
+      yield* Effect.forEach(Array.range(160, 219), (version) => write(entryOf(0, version)))
     })
   )
 })

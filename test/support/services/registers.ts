@@ -17,7 +17,10 @@ export const kinds = ["local", "gossip", "raft"] as const
 export type Kind = (typeof kinds)[number]
 
 /** The entry with the highest version wins. `onSnapshot` is called for each snapshot or checkpoint. */
-export const layer = (kind: Kind, onSnapshot = () => {}) => {
+export const layer = (kind: Kind, onSnapshot = () => {}) => layerOfTables([kind], onSnapshot)
+
+/** Spreads the keys over one fold of each of these kinds. */
+export const layerOfTables = (tables: ReadonlyArray<Kind>, onSnapshot = () => {}) => {
   const apply = (all: State, entry: Entry): State =>
     entry.version < (all[entry.key]?.version ?? 0) ? all : { ...all, [entry.key]: entry }
   const merge = (all: State, entries: ReadonlyArray<Entry>) => entries.reduce(apply, all)
@@ -27,19 +30,24 @@ export const layer = (kind: Kind, onSnapshot = () => {}) => {
     get,
     submit: (entry: Entry) => modify(() => [{}, Option.some(entry)])
   })
-  const open = {
-    local: Effect.map(Folded.local("registers", fold), ofFolded),
-    gossip: Effect.map(Replicated.gossip("registers", fold), ofFolded),
+  const openers = (name: string) => ({
+    local: Effect.map(Folded.local(name, fold), ofFolded),
+    gossip: Effect.map(Replicated.gossip(name, fold), ofFolded),
     raft: Raft.replicate({
       ...fold,
-      name: "registers",
+      name,
       command: Entry,
       apply: (all, entry) => [{}, apply(all, entry)],
       restore: (entries) => merge({}, entries)
     })
-  }
-  return Effect.map(open[kind], ({ get, submit }) => ({
-    write: submit,
-    read: () => Effect.map(get, (all) => ({ entries: Object.values(all) }))
+  })
+  const openAll = Effect.forEach(tables, (kind, at) => openers(`registers${at || ""}`)[kind])
+  return Effect.map(openAll, (all) => ({
+    write: (entry: Entry) => all[Math.abs(entry.key) % all.length]!.submit(entry),
+    read: () =>
+      Effect.map(
+        Effect.forEach(all, ({ get }) => get),
+        (states) => ({ entries: Object.values<Entry>(Object.assign({}, ...states)) })
+      )
   })).pipe(Registers.toLayer, Layer.provide([Topology.layer(Topology.direct), Flush.layer(Flush.immediately)]))
 }

@@ -21,6 +21,8 @@ export interface ReplicaJournal extends Pick<Journal.Journal<unknown>, "admitUns
   readonly recovered: Recovered | undefined
   /** Records the changes of a step, once the application has applied them. The disk is written in the background. */
   record(event: Event, actions: ReadonlyArray<Action>): void
+  /** Why a peer's snapshot cannot be recorded now: its checkpoint would lose data of the items that this node has. */
+  flawUnsafe(): FoldCodec.Flaw | undefined
   /** Completes once every step recorded so far is on the disk. */
   readonly sync: Effect.Effect<void, StorageError>
 }
@@ -34,6 +36,7 @@ export interface Recovered extends Omit<Of<"Started">, "_tag"> {
 export const none: ReplicaJournal = {
   recovered: undefined,
   record: () => {},
+  flawUnsafe: () => undefined,
   admitUnsafe: () => true,
   refusalUnsafe: () => undefined,
   sync: Effect.void
@@ -65,7 +68,7 @@ export const open = Effect.fnUntraced(function* (
     }
   }
 
-  /** Writes a checkpoint even with a flaw. Nothing else records a peer's snapshot, or renews a failed checkpoint. */
+  /** Writes a checkpoint if `takeAnyway` can. Nothing else records a peer's snapshot, or renews a failed checkpoint. */
   const checkpointAnyway = (): void =>
     Result.match(application.takeAnyway(), {
       onSuccess: ({ elements, flaw }) => {
@@ -138,6 +141,10 @@ export const open = Effect.fnUntraced(function* (
         checkpoint(journal.unlessTooLarge)
       }
     },
+    flawUnsafe: () =>
+      replica.logs.all.some(({ count }) => count > 0)
+        ? Result.getOrUndefined(Result.flip(application.takeAnyway()))
+        : undefined,
     admitUnsafe: journal.admitUnsafe,
     refusalUnsafe: journal.refusalUnsafe,
     sync: journal.sync
