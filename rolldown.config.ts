@@ -91,7 +91,8 @@ const licenceFile: Plugin = {
   }
 }
 
-// Maelstrom starts a single file, which runs without node_modules. Code that a node does not need is in chunks beside it.
+// Maelstrom starts a single file, which runs without node_modules. Code that a node does not need is in
+// chunks beside it.
 export default defineConfig({
   input: { glomers: "workbench/cli/main.ts" },
   platform: "node",
