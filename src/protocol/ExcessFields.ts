@@ -25,12 +25,12 @@ export interface ExcessField {
  * `Redacted`, a path has only the field's own name, because the keys that lead to it may be secret.
  */
 export const of = <A>(schema: Schema.Codec<A, unknown>, value: A): ReadonlyArray<ExcessField> =>
-  fieldsOf(Schema.encodeUnknownResult(StoredSchema.forWriting(schema))(value, options)) ?? []
+  fieldsOf(Schema.encodeUnknownResult(StoredSchema.forWriting(schema))(value, options)).filter(Predicate.isNotUndefined)
 
 const options = { errors: "all", onExcessProperty: "error", reportInput: true } as const
 
-/** The excess fields of a value, or `undefined` if the value does not fit even without them. */
-type Found = ReadonlyArray<ExcessField> | undefined
+/** The excess fields of a value, and `undefined` for each issue of another kind. */
+type Found = ReadonlyArray<ExcessField | undefined>
 
 const fieldsOf = (parsed: Result.Result<unknown, Schema.SchemaError>): Found =>
   Result.isSuccess(parsed) ? [] : fieldsIn(parsed.failure.issue, [])
@@ -44,33 +44,33 @@ const fieldsIn = (issue: SchemaIssue.Issue, path: ExcessField["path"]): Found =>
     case "Encoding":
       return fieldsIn(issue.issue, path)
     case "AnyOf":
-      // A union counts as its member that declares the most fields.
-      return issue.issues
-        .map((inner) => fieldsIn(inner, path))
-        .filter(Predicate.isNotUndefined)
-        .toSorted((one, other) => one.length - other.length)[0]
-    case "Composite": {
-      if (Redacted.isRedacted(issue.input) && SchemaAST.isDeclaration(issue.ast)) {
-        return fieldsInRedacted(issue.ast, issue.input, path)
-      }
-      const parts = issue.issues.map((inner) => fieldsIn(inner, path))
-      return parts.every(Predicate.isNotUndefined) ? parts.flat() : undefined
-    }
+      return issue.issues.map((inner) => fieldsIn(inner, path)).toSorted(byFit)[0] ?? [undefined]
+    case "Composite":
+      return Redacted.isRedacted(issue.input) && SchemaAST.isDeclaration(issue.ast)
+        ? fieldsInRedacted(issue.ast, issue.input, path)
+        : issue.issues.flatMap((inner) => fieldsIn(inner, path))
     default:
-      return undefined
+      return [undefined]
   }
 }
+
+/** A union counts as the member that has no other issue, and that declares the most fields. */
+const byFit = (one: Found, other: Found): number =>
+  Number(one.includes(undefined)) - Number(other.includes(undefined)) || one.length - other.length
 
 /** The schema of a `Redacted` hides the issues of its content. So the content is parsed again on its own. */
 const fieldsInRedacted = (
   { typeParameters: [content] }: SchemaAST.Declaration,
   redacted: Redacted.Redacted<unknown>,
   outer: ExcessField["path"]
-): Found =>
-  content &&
-  fieldsOf(
-    Schema.decodeUnknownResult(Schema.make<Schema.Codec<unknown>>(content))(Redacted.value(redacted), options)
-  )?.map(({ path, value }) => ({ path: [...outer, ...path.slice(-1)], value }))
+): Found => {
+  const parse = Schema.decodeUnknownResult(
+    content === undefined ? Schema.Unknown : Schema.make<Schema.Codec<unknown>>(content)
+  )
+  return fieldsOf(parse(Redacted.value(redacted), options)).map(
+    (field) => field && { path: [...outer, ...field.path.slice(-1)], value: field.value }
+  )
+}
 
 /** The first of these fields that a rebuilt state does not have with the same name and value, at any place. */
 export const firstMissing = (

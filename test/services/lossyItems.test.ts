@@ -1,6 +1,16 @@
 /** A strict fold refuses a command or an item that has a field which its schema lacks. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, HashMap, Layer, Option, Redacted, Schema, SchemaTransformation } from "effect"
+import {
+  Effect,
+  HashMap,
+  Layer,
+  Option,
+  Redacted,
+  Schema,
+  SchemaIssue,
+  SchemaParser,
+  SchemaTransformation
+} from "effect"
 import { Folded, Rpc, Rpcs, TestNode } from "../../src/index.ts"
 import { Raft } from "../../src/raft.ts"
 import { Flush, Replicated, Topology } from "../../src/replication.ts"
@@ -46,7 +56,22 @@ const Seat = Schema.Struct({ seat: Schema.String })
 const Wide = Schema.Struct({ seat: Schema.String, row: Schema.Int })
 const booking = { seat: "a", meal: "secret" }
 
+/** Accepts a seat, and hides why it refuses any other value. */
+const Opaque = Schema.declareConstructor()(
+  [Seat],
+  ([seat]) =>
+    (input, ast, options) =>
+      Effect.mapError(SchemaParser.decodeUnknownEffect(seat)(input, options), () => new SchemaIssue.InvalidType(ast)),
+  { toCodecJson: ([seat]) => Schema.link()(seat, SchemaTransformation.passthrough()) }
+)
+
 const lossy = [
+  {
+    name: "a struct with an opaque part",
+    path: "meal",
+    schema: Schema.Struct({ next: Opaque }),
+    value: { next: { seat: "b", note: undefined }, meal: "secret" }
+  },
   { name: "a struct", path: "meal", schema: Seat, value: booking },
   { name: "a list", path: "[1].meal", schema: Schema.Array(Seat), value: [{ seat: "b" }, booking] },
   { name: "an option", path: "value.meal", schema: Schema.Option(Seat), value: Option.some(booking) },
