@@ -9,7 +9,7 @@ import { versioned } from "../data/versioned.ts"
 import { Evidence } from "../explain/Evidence.ts"
 import { fromText } from "../data/ExactNumber.ts"
 import { MissedRaces } from "../world/hosts/MissedRaces.ts"
-import { lastLines, type NodeFailed } from "../world/hosts/NodeHost.ts"
+import { lastLines, type NodeFailed } from "../world/hosts/NodeFailed.ts"
 import {
   figures,
   LimitResult,

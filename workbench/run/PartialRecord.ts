@@ -1,7 +1,8 @@
 /** Keeps the messages and logs of a test up to the failure of a node, which leaves the test without a verdict. */
 import { Effect } from "effect"
 import { found } from "../checkers/findings/Finding.ts"
-import { lastLines, type NodeFailed, type NodeHost, type RunningNode } from "../world/hosts/NodeHost.ts"
+import { lastLines, type NodeFailed } from "../world/hosts/NodeFailed.ts"
+import type { NodeHost, RunningNode } from "../world/hosts/NodeHost.ts"
 import type { Network } from "../world/network/Network.ts"
 
 /** Returns a host that watches the nodes of another, and the parts of the record that `at` finds for a failure. */

@@ -1,4 +1,4 @@
-/** Reads what releases before 0.13.0 stored about a node: side files, keys on the server, and journals without a kind. */
+/** Reads the side files, the keys on the server and the journals that releases before 0.13.0 stored for a node. */
 import { Effect, type FileSystem, Option, Schema } from "effect"
 import * as Os from "node:os"
 import { dirname, resolve } from "node:path"
@@ -21,7 +21,7 @@ export const recordOnServer = Effect.fnUntraced(function* (cluster: NatsCluster.
   return { id, record, count: Number(count) || 0, hasKind: isReplica !== undefined }
 })
 
-/** The record of a node's folder. It lists the server's start if the side files show it to be the node's last folder. */
+/** The record of a node's folder. It lists the server's start if the side files show that the node last ran there. */
 export const recordOfFolder = Effect.fnUntraced(function* (
   cluster: NatsCluster.ClusterName,
   node: string,
@@ -52,7 +52,7 @@ export const placeOf = (folder: string): string => `${Os.hostname()}:${resolve(d
 export const serversOf = (directory: string): Effect.Effect<ReadonlyArray<string>, never, FileSystem.FileSystem> =>
   Effect.map(textOf(`${directory}/servers`), (text) => Option.getOrElse(text, () => "").split(","))
 
-/** Tells a journal's kind by its first records. A file in another format, which a bridged program may write, has none. */
+/** Tells a journal's kind by its first records. A bridged program may also write other files, which have no kind. */
 export const inspect = Effect.fnUntraced(function* (
   path: string
 ): Effect.fn.Return<Pick<NodeRecord, "hasWrites" | "kind">, unknown, FileSystem.FileSystem> {

@@ -7,7 +7,7 @@ import type { CannotRun } from "../../plan/CannotRun.ts"
 import type { TestPlan } from "../../plan/TestPlan.ts"
 import { RunFailed } from "../../plan/TestReport.ts"
 import { MissedRaces } from "../../world/hosts/MissedRaces.ts"
-import { timeStandsStill } from "../../world/hosts/NodeHost.ts"
+import { timeStandsStill } from "../../world/hosts/NodeFailed.ts"
 import * as Heap from "../process/Heap.ts"
 
 /** The folder of a run that is being shrunk, and the parts of its record that the folder lacks. */

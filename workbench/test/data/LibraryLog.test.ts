@@ -4,7 +4,7 @@ import { Cause, Effect, Layer, Schedule } from "effect"
 import { Timers } from "../../../src/index.ts"
 import * as LibraryLog from "../../data/LibraryLog.ts"
 import * as Simulation from "../../run/Simulation.ts"
-import { keepLast } from "../../world/hosts/NodeHost.ts"
+import { keepLast } from "../../world/hosts/ProgramLog.ts"
 import { bug, exception, layerOf } from "../fixtures/nodes/buggy.ts"
 
 const logOf = (layer) =>

@@ -2,7 +2,7 @@
 import type { Scenario } from "../../../plan/Scenario.ts"
 import type { TurningPoint } from "../../../search/TurningPoint.ts"
 import type { Progress } from "../../../run/TestProgram.ts"
-import type { NodeFailed } from "../../../world/hosts/NodeHost.ts"
+import type { NodeFailed } from "../../../world/hosts/NodeFailed.ts"
 import type { PageData } from "../../data/PageData.ts"
 import type { Conclusion } from "../../data/Conclusion.ts"
 

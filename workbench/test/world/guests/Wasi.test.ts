@@ -8,7 +8,7 @@ import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as Rpc from "../../../../src/protocol/Rpc.ts"
 import { faults } from "../../../world/disk/SimulatedDisk.ts"
 import type { ProgramFile } from "../../../world/guests/ProgramFile.ts"
-import type { NodeFailed } from "../../../world/hosts/NodeHost.ts"
+import type { NodeFailed } from "../../../world/hosts/NodeFailed.ts"
 import * as Simulation from "../../../run/Simulation.ts"
 import * as Toolchains from "../../../testbed/Toolchains.ts"
 

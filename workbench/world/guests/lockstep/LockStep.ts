@@ -8,7 +8,7 @@
 import { Function } from "effect"
 import { clearInterval, setInterval } from "node:timers"
 import { addCpuMillis } from "../../time/CpuTime.ts"
-import { makeShortener } from "../../hosts/NodeHost.ts"
+import { makeShortener } from "../../hosts/ProgramLog.ts"
 import type { Workplace } from "../../hosts/Workplace.ts"
 import type { Machine, Program } from "../Guest.ts"
 import * as Connection from "./Connection.ts"

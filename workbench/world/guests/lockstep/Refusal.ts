@@ -1,6 +1,6 @@
 /** Says why a running node cannot go on in lock step, and what works instead. */
 import { basename } from "node:path"
-import { timeStandsStill } from "../../hosts/NodeHost.ts"
+import { timeStandsStill } from "../../hosts/NodeFailed.ts"
 import * as Usage from "./Usage.ts"
 
 export interface Refusal {

@@ -7,7 +7,7 @@ import { AnyBody } from "../../../data/Bodies.ts"
 import { maxDepth, isDeep, parse } from "../../../data/ExactNumber.ts"
 import * as Integer from "../../../data/Integer.ts"
 import { isClient } from "../../../record/isClient.ts"
-import { withoutColours } from "../NodeHost.ts"
+import { withoutColours } from "../ProgramLog.ts"
 
 /**
  * Returns {@link decodeLine} for the lines of one process. It also explains a request that lacks the node's name

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
-import { keepLast } from "../../../../world/hosts/NodeHost.ts"
+import { keepLast } from "../../../../world/hosts/ProgramLog.ts"
 import { eachLine } from "../../../../world/hosts/process/Process.ts"
 
 /** The part of a log that is kept if it arrives in these pieces. */

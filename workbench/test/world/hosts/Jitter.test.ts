@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Duration, Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
-import { Jitter, noJitter, withJitter } from "../../../world/hosts/NodeHost.ts"
+import { Jitter, noJitter, withJitter } from "../../../world/hosts/Jitter.ts"
 import type { NodeHost } from "../../../world/hosts/NodeHost.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
 
