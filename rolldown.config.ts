@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process"
 import { existsSync, readdirSync, readFileSync } from "node:fs"
-import { join, relative } from "node:path"
+import { basename, dirname, join, relative } from "node:path"
 import { build, defineConfig, type Plugin } from "rolldown"
 import { digestOf } from "./tools/build/digest.ts"
 import * as Licences from "./tools/build/Licences.ts"
@@ -61,6 +61,9 @@ const licences = Licences.make()
 
 const target = { target: "node26" } as const
 
+/** The modules that a node loads only if its challenge needs them: the challenges' folders, Raft and replication. */
+const ofSomeNodes = /\/src\/(challenges\/[^/]+\/|(services\/(namespaces\/)?)?(raft|replication)\b)/i
+
 /**
  * Builds the code of a node separately from the other commands. In a single build they would share chunks of Effect, and a
  * node would load code that only the other commands need.
@@ -77,9 +80,20 @@ const node: Plugin = {
       plugins: [onlyUsedExports, licences.plugin],
       write: false,
       transform: target,
-      output: { format: "esm", minify: true, codeSplitting: false }
+      preserveEntrySignatures: "allow-extension",
+      output: {
+        format: "esm",
+        minify: true,
+        entryFileNames: "glomers-node.mjs",
+        chunkFileNames: ({ facadeModuleId, name }) =>
+          `glomers-node-${name === "challenge" ? basename(dirname(facadeModuleId!)) : name}.mjs`,
+        // Every further file slows down a start, so the code that most nodes need stays in one.
+        codeSplitting: { groups: [{ name: "startNode", test: (id) => !ofSomeNodes.test(id) }] }
+      }
     })
-    this.emitFile({ type: "asset", fileName: "glomers-node.mjs", source: output[0].code })
+    for (const chunk of output.filter((file) => file.type === "chunk")) {
+      this.emitFile({ type: "asset", fileName: chunk.fileName, source: chunk.code })
+    }
   }
 }
 

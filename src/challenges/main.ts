@@ -6,14 +6,15 @@
  */
 import { launch } from "../internal.ts"
 import { findStrategy, offered } from "./Challenge.ts"
-import { find, ids } from "./registry.ts"
+import { load } from "./load.ts"
 
 const [id = "", word] = process.argv.slice(2)
 const name = word?.startsWith("--") ? undefined : word
-const challenge = find(id)
+const challenge = await load(id)
 const strategy = challenge && findStrategy(challenge, name)
 
 if (strategy === undefined) {
+  const { ids } = await import("./registry.ts")
   const [missing, known] = challenge ? ["strategy", Object.keys(offered(challenge))] : ["challenge", ids]
   console.error(`usage: main.ts <challenge> [<strategy>], where the ${missing} is one of: ${known.join(", ")}`)
   process.exitCode = 2

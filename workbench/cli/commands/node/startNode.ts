@@ -4,15 +4,18 @@
  */
 import { Effect } from "effect"
 import { findStrategy } from "../../../../src/challenges/Challenge.ts"
-import { find } from "../../../../src/challenges/registry.ts"
+import { load } from "../../../../src/challenges/load.ts"
 import * as NodeProcess from "../../../../src/services/node/NodeProcess.ts"
 import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
 import { runMain } from "../../process/runMain.ts"
 
 /** Runs the node of a strategy as the main program. Returns whether there is such a strategy. */
-export const startNode = (node: { readonly challenge: string; readonly strategy: string | undefined }): boolean => {
-  const challenge = find(node.challenge)
+export const startNode = async (node: {
+  readonly challenge: string
+  readonly strategy: string | undefined
+}): Promise<boolean> => {
+  const challenge = await load(node.challenge)
   const strategy = challenge && findStrategy(challenge, node.strategy)
   if (strategy === undefined) {
     return false
