@@ -161,7 +161,7 @@ export const makeClient = Effect.fn("NatsNode.makeClient")(function* (cluster: N
   const handlers = yield* Handlers.make(transport)
   yield* transport
     .run((message) =>
-      message.body.in_reply_to === undefined ? Effect.void : calls.complete(message.body.in_reply_to, message)
+      message.body.in_reply_to === undefined ? Effect.void : calls.completeUnsafe(message.body.in_reply_to, message)
     )
     .pipe(Effect.forkScoped)
   return ConnectedNode.make({ node_id: id, node_ids: [id] }, { transport, handlers, calls })

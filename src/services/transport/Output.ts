@@ -1,5 +1,5 @@
 /**
- * The messages that wait for stdout, and the fiber that writes them.
+ * The messages that wait for stdout, and the fiber that writes them. While none waits, a line may take the `Shortcut`.
  *
  * Once `outputCharacters` wait, the output has no room: senders block, and the node reads no further input. Once
  * `overfullCharacters` wait, no further message is encoded until stdout has caught up. A reply is then queued as an
@@ -20,7 +20,6 @@ import {
   Result,
   type Scope,
   Semaphore,
-  type Stdio,
   Stream
 } from "effect"
 import { estimateLength } from "../../protocol/JsonText.ts"
@@ -29,12 +28,14 @@ import type { Message } from "../../protocol/Message.ts"
 import { isLong } from "../shared/MessageBudget.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
 import * as Quota from "../shared/Quota.ts"
+import { type Pipes, writeSize } from "./Pipes.ts"
 
 export interface Output {
   /** Queues a message, and waits until the queue has room. If too many senders wait, all but replies are dropped. */
   offer(message: Message): Effect.Effect<void>
   /** Queues a message without waiting. Returns false if it cannot be encoded. */
   offerUnsafe(message: Message): boolean
+  hasRoom(): boolean
   readonly awaitRoom: Effect.Effect<void>
   /** Whether so much output waits that the node must stop handling input it has read. False once stdout is closed. */
   isOverfull(): boolean
@@ -47,7 +48,10 @@ export const OutputGrace = Context.Reference<Duration.Duration>("glomers/service
 })
 
 /** Writes to stdout until the scope closes, and then writes the messages that are still in the queue. */
-export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.Return<Output, never, Scope.Scope> {
+export const make = Effect.fnUntraced(function* ({
+  shortcut,
+  stdout
+}: Pipes): Effect.fn.Return<Output, never, Scope.Scope> {
   const limits = yield* NodeLimits
   const grace = yield* OutputGrace
   const queue = yield* Queue.unbounded<Piece, Cause.Done>()
@@ -78,7 +82,7 @@ export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.
   const writer = yield* Stream.fromQueue(queue).pipe(
     Stream.mapArray(joinLines),
     Stream.mapEffect((piece) => (typeof piece === "string" ? pass(piece) : encodeAndPass(piece))),
-    Stream.run(stdio.stdout({ endOnDone: true })),
+    Stream.run(stdout),
     Effect.catch((error) =>
       Effect.logWarning("stdout is closed, replies can no longer be sent", error.message).pipe(ofTransport)
     ),
@@ -95,9 +99,20 @@ export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.
     Effect.andThen(Effect.logWarning("stdout is not read, replies are lost").pipe(ofTransport)),
     Effect.andThen(Effect.forkDetach(Fiber.interrupt(writer)))
   )
-  yield* Effect.addFinalizer(() => Effect.andThen(Queue.end(queue), Effect.raceFirst(awaitClosed, giveUp)))
+  yield* Effect.addFinalizer(() => {
+    shortcut?.flushUnsafe()
+    Queue.endUnsafe(queue)
+    return Effect.raceFirst(awaitClosed, giveUp)
+  })
+
+  /** Whether the writer waits for an empty queue. It has then passed every earlier line to stdout. */
+  const isIdle = (): boolean =>
+    queue.state._tag === "Open" && queue.state.takers.size > 0 && Queue.sizeUnsafe(queue) === 0
 
   const enqueue = (line: string): void => {
+    if (shortcut !== undefined && isIdle() && shortcut.offerUnsafe(line)) {
+      return
+    }
     if (Queue.offerUnsafe(queue, line)) {
       queued.current += line.length
       if (limits.markIfReached("outputCharacters", waiting())) {
@@ -145,7 +160,7 @@ export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.
       Option.match({ onNone: () => Effect.sync(() => limits.reached("blockedMessages")), onSome: () => offer(message) })
     )
 
-  return { offer, offerUnsafe, awaitRoom: room.await, isOverfull, awaitClosed }
+  return { offer, offerUnsafe, hasRoom: () => room.isOpen(), awaitRoom: room.await, isOverfull, awaitClosed }
 })
 
 /** An entry of the output queue: whole lines of text, or a reply that is encoded only when it is written. */
@@ -171,9 +186,6 @@ const lineOrError = (message: Message): Effect.Effect<string> =>
       )
     }
   })
-
-/** The approximate size of a write, in characters: the capacity of a pipe. Larger writes cost more memory than time. */
-const writeSize = 1 << 16
 
 const joinLines = ([first, ...others]: Array.NonEmptyReadonlyArray<Piece>): Array.NonEmptyReadonlyArray<Piece> => {
   const writes: Array.NonEmptyArray<Piece> = [first]

@@ -1,7 +1,8 @@
 /** Carries the messages of a node: over stdin and stdout, a simulated network, or in a test. */
-import { Context, Effect, Layer, type Stdio } from "effect"
+import { Context, Effect, Layer, Stdio } from "effect"
 import { HasFakePeers } from "../TestHooks.ts"
 import type { Connection } from "./Connection.ts"
+import * as Pipes from "./Pipes.ts"
 import * as StdioTransport from "./StdioTransport.ts"
 import { make as makeTest, type TestPeers, TestTransport } from "./TestTransport.ts"
 
@@ -24,7 +25,10 @@ export class Transport extends Context.Service<Transport, Connection>()("glomers
    * call's request is not repeated while its last transmission waits. Closing the layer's scope writes the waiting
    * messages first, unless stdout accepts nothing for `Policy.OutputGrace`.
    */
-  static readonly layerStdio: Layer.Layer<Transport, never, Stdio.Stdio> = Layer.effect(Transport, StdioTransport.make)
+  static readonly layerStdio: Layer.Layer<Transport, never, Stdio.Stdio> = Layer.effect(
+    Transport,
+    Stdio.Stdio.use((stdio) => StdioTransport.make(Pipes.fromStdio(stdio)))
+  )
 
   /**
    * A test delivers and receives the messages, by `TestTransport`. Each of `peers` answers the messages sent to it. Use

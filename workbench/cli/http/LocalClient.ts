@@ -45,7 +45,7 @@ export const make = (
           ? transport.send(message)
           : message.body.in_reply_to === undefined
             ? Effect.void
-            : calls.complete(message.body.in_reply_to, copy(message)),
+            : Effect.suspend(() => calls.completeUnsafe(message.body.in_reply_to!, copy(message))),
       sendUnsafe: (message) => message.dest !== self && transport.sendUnsafe(message)
     }
   }
