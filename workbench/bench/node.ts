@@ -9,6 +9,7 @@ import { Array, Console, Duration, Effect } from "effect"
 import { Command, Flag } from "effect/cli"
 import * as Text from "../plan/Text.ts"
 import { latency, perSecond } from "./node/latency.ts"
+import { loneRequests } from "./node/loneRequests.ts"
 import { startAndEnd, type StartAndEnd } from "./node/startAndEnd.ts"
 import { clients, storeReads } from "./node/storeReads.ts"
 import { absentSubjects, storeReaders, subjects, transactional } from "./node/subjects.ts"
@@ -54,6 +55,19 @@ export const node = Command.make(
       )
     )
 
+    const lone = Math.ceil(requests / 20)
+    const loneSubjects = [...contestants, transactional]
+    const micros = yield* takeTurns(runs, loneSubjects, (subject) =>
+      loneRequests(subject, subject === transactional ? transaction : echo, lone)
+    )
+    yield* Console.log(`\n${lone} lone requests: one client waits for each reply, and then for a millisecond\n`)
+    yield* Console.log(
+      Text.table(
+        ["", "CPU µs a request: min/median/max"],
+        micros.map((each, i) => [loneSubjects[i]!.name, spread(each, 0)])
+      )
+    )
+
     const reads = yield* takeTurns(runs, storeReaders, (subject) => storeReads(subject, requests))
     const ours = summary(wallSeconds(reads[0]!)).median
     yield* Console.log(`\n${requests} requests that each read a store, from ${clients} clients that wait for replies\n`)
@@ -88,7 +102,7 @@ export const node = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    "Throughput, latency, start-up and memory of `glomers node 1`, throughput of `glomers node 6a` and of reads of a store"
+    "CPU time of requests in bulk and alone, for `glomers node 1`, `6a` and reads of a store; latency, start-up and memory of `1`"
   )
 )
 
@@ -108,9 +122,9 @@ const takeTurns = <Subject, A, E, R>(
 
 const wallSeconds = (costs: ReadonlyArray<Cost>) => costs.map(({ duration }) => Duration.toSeconds(duration))
 
-const spread = (seconds: ReadonlyArray<number>): string => {
-  const { max, median, min } = summary(seconds)
-  return [min, median, max].map((time) => time.toFixed(2)).join("/")
+const spread = (times: ReadonlyArray<number>, digits = 2): string => {
+  const { max, median, min } = summary(times)
+  return [min, median, max].map((time) => time.toFixed(digits)).join("/")
 }
 
 const describeTimes = (costs: ReadonlyArray<Cost>, requests: number, first: number) => {
@@ -124,10 +138,7 @@ const describeTimes = (costs: ReadonlyArray<Cost>, requests: number, first: numb
 }
 
 const describeStarts = (measured: ReadonlyArray<StartAndEnd>): ReadonlyArray<string> => {
-  const millis = (of: (times: StartAndEnd) => Duration.Duration) => {
-    const { max, median, min } = summary(measured.map((times) => Duration.toMillis(of(times))))
-    return [min, median, max].map((time) => time.toFixed(0)).join("/")
-  }
+  const millis = (of: (times: StartAndEnd) => Duration.Duration) => spread(measured.map((times) => Duration.toMillis(of(times))), 0)
   const memory = measured.flatMap(({ memoryBytes }) => memoryBytes ?? [])
   return [
     millis(({ startUp }) => startUp),
