@@ -138,7 +138,11 @@ const describeTimes = (costs: ReadonlyArray<Cost>, requests: number, first: numb
 }
 
 const describeStarts = (measured: ReadonlyArray<StartAndEnd>): ReadonlyArray<string> => {
-  const millis = (of: (times: StartAndEnd) => Duration.Duration) => spread(measured.map((times) => Duration.toMillis(of(times))), 0)
+  const millis = (of: (times: StartAndEnd) => Duration.Duration) =>
+    spread(
+      measured.map((times) => Duration.toMillis(of(times))),
+      0
+    )
   const memory = measured.flatMap(({ memoryBytes }) => memoryBytes ?? [])
   return [
     millis(({ startUp }) => startUp),
