@@ -5,6 +5,7 @@ import { findStrategy } from "../../../../src/challenges/Challenge.ts"
 import { find } from "../../../../src/challenges/registry.ts"
 import manifest from "../../../../package.json" with { type: "json" }
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import { TemporarilyUnavailable } from "../../../../src/protocol/RpcError.ts"
 import { Counter, Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as cluster from "../../../exports/vitest/cluster.ts"
 import * as FailedTest from "../../../exports/vitest/FailedTest.ts"
@@ -55,6 +56,44 @@ describe("it.simulate", () => {
         message,
         /^broadcast, seed 3 is not valid\n {2}limit: server messages per operation is [\d.]+, expected below 0\.\n\n/
       )
+    })
+  )
+
+  const short = { workload: "g-counter", rate: 50, timeLimit: "5 seconds", shortRun: "1 second", seed: "3" } as const
+
+  it.live("fails in its short run if that has a wrong answer", () =>
+    Effect.gen(function* () {
+      const { message, results } = yield* failureOf(simulate.run(lonely, short, context))
+      assert.match(
+        message,
+        /^g-counter, seed 3 is not valid\n {2}final-read-unacceptable: [^]*\nThis was the short run/
+      )
+      assert.strictEqual(JSON.parse(results).options.timeLimitMillis, 1000)
+    })
+  )
+
+  it.live.each([
+    { refusing: "2 seconds", outcome: "passed" },
+    { refusing: "1 minute", outcome: "never-succeeded" }
+  ] as const)("leaves a node that refuses additions for $refusing to the full run", ({ outcome, refusing }) =>
+    Effect.gen(function* () {
+      const slow = Counter.toLayer(
+        Effect.gen(function* () {
+          const election = yield* Effect.forkScoped(Effect.sleep(refusing))
+          let sum = 0
+          return {
+            add: ({ delta }) =>
+              election.pollUnsafe() === undefined
+                ? Effect.fail(new TemporarilyUnavailable({ text: "no leader" }))
+                : Effect.sync(() => ((sum += delta), {})),
+            read: () => Effect.sync(() => ({ value: sum }))
+          }
+        })
+      )
+      const test = simulate.run(slow, { ...short, nodeCount: 1, availability: 0.6 }, context)
+      const { message } = yield* failureOf(Effect.andThen(test, Effect.fail(new Error("passed"))))
+      assert.include(message, outcome)
+      assert.notInclude(message, "short run")
     })
   )
 

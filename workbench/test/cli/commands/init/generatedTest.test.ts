@@ -79,6 +79,24 @@ export const layer = Broadcast.toLayer(Effect.gen(function* () {
   }
 }))`
 
+/** Its clients never get further in a log, so its polls grow, and the full run takes more than ten minutes. */
+const pollsFromZero = `
+import { Effect, Option, Schema } from "effect"
+import { LinKv } from "glomers"
+import { Kafka } from "glomers/protocol"
+export const layer = Kafka.toLayer(Effect.gen(function* () {
+  const logs = (yield* LinKv).collection({ key: Schema.String, value: Schema.Array(Schema.Json) })
+  const orEmpty = Option.getOrElse(() => [])
+  const records = ([key, from]) =>
+    Effect.map(logs.readOption(key), (log) => [key, orEmpty(log).slice(from).map((msg, at) => [at, msg])])
+  return {
+    send: ({ key, msg }) => Effect.map(logs.update(key, (old) => [...orEmpty(old), msg]), (log) => ({ offset: log.length - 1 })),
+    poll: ({ offsets }) => Effect.map(Effect.forEach(Object.entries(offsets), records), (all) => ({ msgs: Object.fromEntries(all) })),
+    commit_offsets: () => Effect.succeed({}),
+    list_committed_offsets: () => Effect.succeed({ offsets: {} })
+  }
+}))`
+
 /** Refuses requests during its first second, as a node of Raft does before its first election. */
 const startsLate = `
 import { Clock, Effect, Schema } from "effect"
@@ -130,7 +148,9 @@ layer(NodeServices.layer, { excludeTestServices: true })("the test of a new proj
     Effect.gen(function* () {
       const source = yield* init(id, yield* temporaryDirectory)
       const [, options] = /"solves the challenge", main, (\{.*\})\)\n$/s.exec(source)!
-      const { limits, seeds, timeout, workload, ...settings } = structuredClone(runInNewContext(`(${options})`))
+      const { limits, seeds, shortRun, timeout, workload, ...settings } = structuredClone(
+        runInNewContext(`(${options})`)
+      )
       const official = testOptions({}, flags, 0)
       assert.deepStrictEqual(TestOptions.make({ concurrency: settings.nodeCount, ...settings }), official)
       assert.deepStrictEqual([workload, limits], [challenge.workload, challenge.limits])
@@ -138,6 +158,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the test of a new proj
         [seeds[0], new Set(seeds).size, timeout],
         [usualSeed(official), heavy.has(id) ? 1 : 5, 600_000]
       )
+      assert.strictEqual(shortRun, heavy.has(id) && !["3d", "3e"].includes(id) ? "1 second" : undefined)
       assert.notMatch(source, /.{121}|":|,\S/)
     })
   )
@@ -162,6 +183,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the test of a new proj
   it.effect.each([
     { id: "2", does: "counts in its module", node: countsInModule, finds: "duplicated: " },
     { id: "4", does: "loses updates", node: losesUpdates, finds: "final-read-unacceptable: " },
+    { id: "5b", does: "numbers each poll from 0", node: pollsFromZero, finds: "duplicate: " },
     { id: "6b", does: "is not totally available", node: strategy("6b", "raft"), finds: "unavailable: " },
     { id: "3d", does: "is over a limit", node: strategy("3d", "flood"), finds: "limit: median latency (ms) is 4" },
     { id: "3d", does: "is untouched, and begins with the lost values", node: undefined, finds: "lost: " }
