@@ -207,7 +207,7 @@ export const Line = fromText(Stored)
 
 export const encode = Schema.encodeSync(Line)
 
-/** A line of JSON beside those of reports: what was run, as far as that is known, and `error` in place of the results. */
+/** A line of JSON beside those of reports: what was run, if that is known, and `error` in place of the results. */
 export const lineWithoutVerdict = (
   error: string,
   { challenge, log, seed, stored, strategy, workload }: Unjudged = {}

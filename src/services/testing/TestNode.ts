@@ -155,7 +155,7 @@ const launchFirst = Effect.fnUntraced(function* <E>(
 
 const isStore = (name: string): boolean => /^((lin|seq|lww)-kv|lin-tso)$/.test(name)
 
-/** A refusal of `init` has only the first line of an error, so the test dies with the layer's own error if it has one. */
+/** A refusal of `init` has only the first line of an error, so the test dies with the layer's own error, if any. */
 const initialised = Effect.fnUntraced(function* <E>({ failure, node }: Launched<E>): Effect.fn.Return<Restartable<E>> {
   const reply = yield* node.init
   if (reply.type !== "error") {

@@ -183,7 +183,7 @@ it.live.each([
   })
 )
 
-/** A node whose handler holds a lease for ten seconds. Its fold on the disk records how the lease is taken and freed. */
+/** A node whose handler holds a lease for ten seconds. Its stored fold records how the lease is taken and freed. */
 const leasing = Echo.toLayer(
   Effect.gen(function* () {
     const notes = yield* Folded.local("leases", {
