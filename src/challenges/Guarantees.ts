@@ -159,7 +159,7 @@ export const racing: Guarantees = except(
 
 /**
  * The guarantees of `services/replication`. The repair goes hop by hop, and relies on random peers. So a write is
- * occasionally late on a long route, and a few nodes among many are slow to meet. `docs/replication.md` has figures.
+ * occasionally late on a long route, and a few nodes among many are slow to meet.
  */
 export const replicated: Guarantees = except(
   { ...eventual(10, "a third of the nodes", "any route"), levels: ["memory", "synced", "replicated"] },

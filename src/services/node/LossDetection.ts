@@ -8,7 +8,8 @@
  * Otherwise the call _holds back_. It resends once a later request has been answered, which shows a loss as in TCP's
  * RACK-TLP (RFC 8985). If there is no such request, the call sends a short probe as one. While the receiver is silent,
  * its calls share their probes: one call probes, and the others wait. A reply to the probe that shows a loss wakes them
- * all, and they decide again, since they may have no further step.
+ * all, and they decide again, since they may have no further step. If that probe is lost, or belongs to a call whose
+ * handler is still running, no other call resends, and the calls without a further step time out.
  */
 import type { NodeLimits } from "../shared/NodeLimits.ts"
 

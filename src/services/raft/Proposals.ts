@@ -100,7 +100,7 @@ const isCheapToRepeat = (commands: ReadonlyArray<PendingCommand>): boolean =>
 
 /** How often short commands are sent before the node inquires. Resending takes one message, and inquiring three. */
 const maxCheapSends = 6
-export const maxCheapCharacters: number = 2_048
+const maxCheapCharacters: number = 2_048
 
 // The leader's side
 

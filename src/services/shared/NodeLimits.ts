@@ -43,7 +43,7 @@ const sizes = {
   overfullCharacters: 16 << 20,
   /** The maximum number of messages, other than replies, that wait while stdout is overfull. Further ones are lost. */
   blockedMessages: 10_000,
-  /** The maximum number of requests that wait for their node to start. */
+  /** The maximum number of requests that wait for their node to start. Before the first refusal, the input pauses. */
   startingRequests: 10_000,
   /** The maximum number of requests in one queue, such as the queue for a store that does not answer. */
   queuedRequests: 10_000,

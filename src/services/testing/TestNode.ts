@@ -81,7 +81,9 @@ export interface Options {
   /** All nodes of the cluster. By default the node is alone. */
   readonly nodeIds?: ReadonlyArray<string>
   /**
-   * Fake peers that answer the node's messages, by the name of the destination.
+   * Fake peers that answer the node's messages, by the name of the destination. At the test's end, a peer runs only
+   * until it first waits. If that wait cannot be interrupted, the test must advance the clock past it. A peer's failure
+   * on a call of the node's finalizers only leaves that call unanswered.
    *
    * ```ts
    * it.effect("returns the reply of its peer", () =>

@@ -3,15 +3,16 @@ import { expect, it } from "@effect/vitest"
 import { Record } from "effect"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
-import { checks, notChecked, ofLevels } from "../../../src/challenges/Guarantees.ts"
+import { checks, ofLevels } from "../../../src/challenges/Guarantees.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
-import { all, code, guaranteesText, type Row, table } from "../support/docs/guaranteesText.ts"
+import { all, code, commonText, guaranteesText, type Row, table } from "../support/docs/guaranteesText.ts"
 import { root } from "../support/sourceFiles.ts"
 
 it("docs/guarantees.md has the declared levels, checks and guarantees", async () => {
   const path = join(root, "docs/guarantees.md")
-  const texts = [levelsTable(), checksTable(), sections()]
-  const places = /^\| (At the level|Check) .*(\n\|.*)*|(?<=<!-- generated from the declarations -->\n)[^]*/gm
+  const texts = [checksList(), levelsTable(), sections()]
+  const places =
+    /^- `availability`.*(\n-.*)*|^\| Level .*(\n\|.*)*|(?<=<!-- generated from the declarations -->\n)[^]*/gm
   const generated = readFileSync(path, "utf8").replaceAll(places, () => texts.shift()!)
   expect(texts).toEqual([])
   await expect(generated).toMatchFileSnapshot(path)
@@ -19,7 +20,7 @@ it("docs/guarantees.md has the declared levels, checks and guarantees", async ()
 
 const levelsTable = () =>
   table(
-    ["At the level", "Every request also needs", "A start needs", "A write can be lost with", "A restarted node"],
+    ["Level", "A request also needs", "A start needs", "A write can be lost with", "After a restart, reads"],
     Object.entries(ofLevels).map(ofLevel)
   )
 
@@ -27,15 +28,14 @@ const ofLevel = ([level, { holders, needs, startNeeds, startsEmpty }]: [string, 
   code(level),
   all(needs),
   all(startNeeds),
-  holders === 1 ? "the data of 1 node" : `the data of ${holders} nodes`,
-  startsEmpty ? "may hide data that it has shown" : "hides nothing that it has shown"
+  holders === 1 ? "1 node" : `${holders} nodes`,
+  startsEmpty ? "can go back" : "never go back"
 ]
 
-const checksTable = () =>
-  table(
-    ["Check", "What it demands", "Not checked in"],
-    Record.toEntries(checks).map(([name, text]) => [code(name), text, notChecked[name]?.map(code).join(", ") ?? ""])
-  )
+const checksList = () =>
+  Record.toEntries(checks)
+    .map(([name, text]) => `- ${code(name)}: ${text}`)
+    .join("\n")
 
 /** `pn-counter` is left out, since it has the strategies of challenge 4. */
 const sections = () =>
@@ -45,4 +45,4 @@ const sections = () =>
       ({ id }) => (/^\d/.test(id) ? `Challenge ${id[0]}` : "Other workloads")
     ),
     ([title, own]) => `\n## ${title}\n\n${guaranteesText(own)}\n`
-  ).join("")
+  ).join("") + `\n## Common exceptions\n\n${commonText()}\n`

@@ -1,86 +1,65 @@
-/** Compares the figures in the manual's tables of limits with the constants of the code, row by row. */
+/** Compares the figures of the manual's limits with the constants of the code. */
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration } from "effect"
 import * as Replicated from "../../../src/challenges/5-log/alternatives/replicated.ts"
-import * as Cas from "../../../src/challenges/5-log/other-authors/cas.ts"
-import * as Primary from "../../../src/challenges/5-log/other-authors/primary.ts"
 import { official } from "../../../src/challenges/Official.ts"
 import * as Poll from "../../../src/challenges/shared/Poll.ts"
 import * as Ticks from "../../../src/challenges/shared/Ticks.ts"
 import * as Limits from "../../../src/protocol/Limits.ts"
 import { WaitTimeout } from "../../../src/services/Policy.ts"
-import { maxCheapCharacters } from "../../../src/services/raft/Proposals.ts"
 import { maxCommandLength } from "../../../src/services/raft/Raft.ts"
-import * as Timing from "../../../src/services/raft/Timing.ts"
 import { defaultLimits as node } from "../../../src/services/shared/NodeLimits.ts"
 import { succeedWithinSeconds } from "../../verification/swarm/Availability.ts"
 import { arriveWithinSeconds } from "../../verification/swarm/Freshness.ts"
-import { bounds, idleCharacters } from "../../verification/swarm/Work.ts"
 import { root } from "../support/sourceFiles.ts"
 import * as Markdown from "../support/docs/Markdown.ts"
 
 const timeout = Duration.toMillis(WaitTimeout.defaultValue())
 
 describe("the figures are those of the code", () => {
-  it("in the tables of limits", () => {
-    assert.strictEqual(Primary.sizes.callsOfRequest, Cas.sizes.callsOfRequest)
-    assertFigures("docs/limits.md", [
-      // Requests and data
-      [Limits.maxRequestLength],
-      [Limits.maxRequestValues],
-      [Limits.maxValueDepth],
-      [Limits.maxOperations],
-      [Limits.maxAppends],
-      [Limits.maxReadElements],
+  it("in the lists of limits", () => {
+    const [, section] = read("docs/limits.md").split(/^## /m)
+    const items = Array.from(section!.matchAll(/^- .*(\n  .*)*/gm), ([item]) => item)
+    const expected = [
+      // Sizes
+      [Limits.maxRequestLength, Limits.maxRequestValues],
+      [Limits.maxValueDepth, Limits.maxJsonDepth],
+      [Limits.maxOperations, Limits.maxReadElements, Limits.maxAppends],
       [Limits.maxLineLength],
       [Limits.maxLineLength, Limits.maxLineLength - Limits.maxContentLength],
-      [node.waitingRequests, node.waitingCharacters],
       [maxCommandLength],
+      // Queues
+      [node.waitingRequests, node.waitingCharacters],
+      [node.startingRequests, timeout],
+      [node.queuedRequests, timeout],
+      [node.unwrittenRecords, node.unwrittenCharacters],
+      [node.raftWaiters, timeout],
+      [Replicated.format.unconfirmedRecords],
       // The delays of the schedule in `Ticks.ts` add up to two seconds.
       [Ticks.perMilli, 2_000],
+      // Replies
       [Poll.sizes.pollRecordsPerLog, Poll.sizes.pollRecords, node.messageCharacters],
-      // Input and output
-      [Limits.maxJsonDepth],
-      [node.startingRequests, node.waitingCharacters, timeout, timeout / 4],
-      [node.outputCharacters, node.overfullCharacters, node.overfullCharacters, node.blockedMessages],
-      [node.waitingCharacters, node.messageCharacters / 256],
-      // Stores
-      [node.queuedRequests, node.queuedCharacters, timeout],
-      [node.messageCharacters],
-      [Cas.sizes.callsOfRequest],
-      [node.queuedRequests],
-      // Journals
-      [node.unwrittenRecords, node.unwrittenCharacters],
-      // Replication
-      [node.retainedItems, node.retainedCharacters, node.retainedCharacters],
-      [node.earlyItems, node.retainedCharacters],
-      [Replicated.format.unconfirmedRecords, node.unconfirmedItems],
-      // Raft
-      [node.raftWaiters],
-      [node.raftWindowCharacters, node.raftWindowCharacters / 8, timeout],
-      [node.raftItems, node.raftWindowCharacters],
-      [node.raftEvents]
-    ])
-  })
-
-  it("in the text beside the tables of journals, replication and Raft", () => {
-    const retry = Duration.toMillis(Timing.standard.retry)
-    const checkpoints = [node.journalRecords, node.journalCharacters, node.messageCharacters]
-    const repetitions = [retry, maxCheapCharacters, 4 * retry]
-    const snapshots = [node.raftSnapshotEntries, node.journalCharacters]
-    const transfers = [node.raftWindowCharacters, node.raftItems * node.raftMessagesAhead]
-    assert.deepStrictEqual(
-      figuresIn(read("docs/limits.md").split("## Journals")[1]!.replaceAll(/^\|.*/gm, "")),
-      [checkpoints, repetitions, snapshots, transfers].flat()
+      [node.outputCharacters]
+    ]
+    assert.deepStrictEqual<unknown>(
+      items.map((item) => ({ item, figures: figuresIn(item) })),
+      expected.map((figures, index) => ({ item: items[index], figures }))
     )
   })
 
-  it("in the tables of the swarm test's bounds on work and on recovery", () => {
-    const { message, sent, sentUnderFaults, waiting, write } = bounds
-    const work = [[sent, sentUnderFaults, idleCharacters], [waiting], [message, message], [write]]
-    assert.deepStrictEqual(figuresOfColumn("docs/verification.md", "At most"), work)
+  it("in the sentence on the items that a replica keeps", () => {
+    const [sentence] = /the other nodes keep [^.]*/.exec(read("docs/replication.md"))!
+    assert.deepStrictEqual(figuresIn(sentence), [node.retainedItems, node.retainedCharacters])
+  })
+
+  it("in the sentence on the transfer of Raft's snapshots", () => {
+    const [sentence] = /Raft's leader sends [^.]*/.exec(read("docs/durability.md"))!
+    assert.deepStrictEqual(figuresIn(sentence), [node.raftWindowCharacters, node.raftItems * node.raftMessagesAhead])
+  })
+
+  it("in the table of recovery", () => {
     assert.deepStrictEqual(figuresOfColumn("docs/durability.md", "Within"), [
       [1_000 * succeedWithinSeconds],
       [1_000 * arriveWithinSeconds]
@@ -94,15 +73,6 @@ describe("the figures are those of the code", () => {
     )
   })
 })
-
-/** `expected` has the figures of each row, in the order of the page. A difference is shown with the row's first cell. */
-const assertFigures = (page: string, expected: ReadonlyArray<ReadonlyArray<number>>) => {
-  const rows = figuresOf(page, ["Limit", "Past the limit"])
-  assert.deepStrictEqual<unknown>(
-    rows,
-    expected.map((figures, index) => ({ what: rows[index]?.what, figures }))
-  )
-}
 
 /** The first cell of each row in a page's tables, and the figures in some of its other cells. */
 const figuresOf = (page: string, columns: ReadonlyArray<string>) =>

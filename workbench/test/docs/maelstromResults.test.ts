@@ -14,27 +14,47 @@ const read = (name: string) => readFileSync(join(root, name), "utf8")
 const cell = (page: string, id: string, column: string) =>
   Markdown.rows(read(page), column).find((row) => /\d\w?/.exec(row["Challenge"]!)![0] === id)![column]
 
+/** The lines that `glomers maelstrom` printed, by challenge. */
+const printed = new Map(
+  read("docs/maelstrom/0.12.0.txt")
+    .split("\n")
+    .map((line) => line.split(/ {2,}/))
+    .map(([id, strategy, verdict, cost, median, maximum, , , , share]) => [
+      id,
+      { strategy, verdict, figures: [cost, median, maximum].map((text) => parseFloat(text!)), share }
+    ])
+)
+
 describe.each(Object.entries(official))("Maelstrom's results of challenge %s", (id, { limits, workload }) => {
-  const file = `docs/maelstrom/${id}/results.edn`
-  const written = Option.getOrThrow(MaelstromResults.decode(read(file)))
-  const measured = figures(workload, MaelstromResults.results(workload, written))
+  const row = printed.get(id)!
 
   it("are valid and within the limits", () => {
-    assert.isTrue(withinLimits(written["valid?"] === true, limits, measured).valid)
+    assert.strictEqual(row.verdict, "valid")
+    Object.values(limits ?? {}).forEach((limit, index) => assert.isBelow(row.figures[index]!, limit))
   })
 
-  it("have the figures of README's table", () => {
-    const { serverMessagesPerOperation: cost, stableLatencyMillis: latency } = measured
-    const shown = [cost === 0 ? 0 : cost!.toFixed(2), ...(limits ? [latency!.median, latency!.maximum] : [])]
+  it("have the strategy and the figures of README's table", () => {
+    const [cost, ...latencies] = row.figures
+    const shown = [cost === 0 ? 0 : cost!.toFixed(2), ...(limits ? latencies : [])]
     assert.strictEqual(cell("README.md", id, "Under Maelstrom"), shown.join(" / "))
+    assert.strictEqual(cell("README.md", id, "Default"), `\`${row.strategy}\``)
   })
 
-  it("have the number of operations that their page gives", () => {
-    assert.strictEqual(cell("docs/maelstrom.md", id, "Operations"), written["stats"].count.toLocaleString("en"))
+  it("were valid and within the limits in the files of version 0.10.4", () => {
+    const written = Option.getOrThrow(MaelstromResults.decode(read(`docs/maelstrom/${id}/results.edn`)))
+    const measured = figures(workload, MaelstromResults.results(workload, written))
+    assert.isTrue(withinLimits(written["valid?"] === true, limits, measured).valid)
   })
 })
 
 describe("the page of results", () => {
+  it("gives the shares of the official rates that the runs reached", () => {
+    const shares = Object.keys(official).map((id) => parseFloat(printed.get(id)!.share!))
+    const [lowest, next] = shares.toSorted((one, other) => one - other)
+    assert.strictEqual(printed.get("5b")!.share, `${lowest} %`)
+    assert.include(read("docs/maelstrom.md"), `5b reached ${lowest} % of its rate, and the others at least ${next} %`)
+  })
+
   it("gives the number of Maelstrom's recorded runs", () => {
     const { length } = globSync("workbench/test/recorded/*/expected.json", { cwd: root })
     assert.include(read("docs/maelstrom.md"), `${length} recorded runs of Maelstrom`)

@@ -1,4 +1,7 @@
-/** The cells of the grid of recovery: each default and Raft, under two loads, with each kind of fault. */
+/**
+ * The cells of the grid of recovery: each default and Raft, under two loads, with each kind of fault. A client polls
+ * only from the offset of its own send, so a consumer of 5b that begins at offset 0 has a separate test.
+ */
 import { findStrategy } from "../../../src/challenges/Challenge.ts"
 import { find } from "../../../src/challenges/registry.ts"
 import type { DurabilityLevel } from "../../../src/services/storage/Durability.ts"

@@ -1,6 +1,7 @@
 /**
  * A random scenario in which crashes lose the cause of a write, while other nodes hold the write back. A walk rarely
  * gets there. Further faults follow, and then all nodes return. Links may stay cut, except for those of one node.
+ * Every node must then show the write within a minute, idle or under load, and a healed cluster must stop asking.
  */
 import { Array } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"

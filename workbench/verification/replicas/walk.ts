@@ -1,6 +1,10 @@
 /**
  * A long random walk through writes, restarts and changes of the network, which ends with a quiet time. Each walk has
  * only some kinds of fault, as in the swarm test, but many more of them than whole nodes have time for.
+ *
+ * No node may show an effect before a surviving cause, even though a restart waives `isolation`. At `synced` and
+ * `replicated`, a restarted node must not hide a value that it has shown. In the end, replicas that reach each other
+ * must have the same state, even if two records have one offset. They may differ in the logs that they have retired.
  */
 import { Array, type Random } from "effect"
 import type { Fault } from "../../../src/challenges/Guarantees.ts"

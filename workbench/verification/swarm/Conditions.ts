@@ -1,4 +1,10 @@
-/** The conditions of one run, all drawn from its seed: the cluster, its machines, the load and the trouble. */
+/**
+ * The conditions of one run, all drawn from its seed: the cluster, its machines, the load and the trouble.
+ *
+ * Runs with tiny values and fast links reach no limit. So the seed also draws the speeds of links, stdout and disks,
+ * from twice a generous estimate of the load. It draws values of up to several messages, a state that is already large
+ * or just past a block or a checkpoint, and clients that leave a node, rush back to it, or all write to one log.
+ */
 import type { Random } from "effect"
 import { rendezvous } from "../../../src/challenges/5-log/Ownership.ts"
 import type { Fault } from "../../../src/challenges/Guarantees.ts"

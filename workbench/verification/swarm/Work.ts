@@ -26,7 +26,7 @@ const multiples = ({ conditions: { limits, nodes, trouble }, meter, seconds }: O
 export const bounds: ReturnType<typeof multiples> = { sent: 3, sentUnderFaults: 5, waiting: 2, message: 3, write: 4 }
 
 /** What a node may send in a second without any request, such as heartbeats. */
-export const idleCharacters = 3_000
+const idleCharacters = 3_000
 
 export const problems = (run: Outcome): ReadonlyArray<string> =>
   (isFrugal(run.subject) ? Object.entries(multiples(run)) : [])

@@ -19,7 +19,7 @@ import type { Entry } from "../../shared/OffsetTree.ts"
 import * as Poll from "../../shared/Poll.ts"
 
 /** A request reads or writes at most this many keys at a time. */
-export const sizes = { callsOfRequest: 1_000 }
+const sizes = { callsOfRequest: 1_000 }
 
 /** Stores records in `lin-kv`, and committed offsets in the given store. */
 export const layer = <Store extends LinKv | SeqKv>(

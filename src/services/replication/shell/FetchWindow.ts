@@ -5,6 +5,9 @@
  * A part shows room if it arrives within `promptMillis`. On a distant link no part does, so a part also shows room if
  * it closely follows the previous part, and is about as fast as the fastest part. Neither sign is enough alone: the
  * parts on a slow link can be equally slow, and a node that has paused receives several parts at once.
+ *
+ * So the window can stay narrow on a fast link, if a round trip takes 2.5 s or longer, or if round trips take a second
+ * and vary by much more than `jitterMillis`.
  */
 
 export interface FetchWindow {

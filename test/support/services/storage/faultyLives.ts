@@ -1,4 +1,8 @@
-/** Runs the life of a log again and again, with each kind of fault at each of its file operations. */
+/**
+ * Runs the life of a log again and again, with each kind of fault at each of its file operations. In the end the log
+ * must open, have every acknowledged record once and in order, and take writes again. As on Linux, the disk keeps its
+ * page cache across a restart, and a failed sync marks its bytes as written.
+ */
 import { Cause, Effect, Exit, Logger, Record, Schema, Scope } from "effect"
 import * as LogFormat from "../../../../src/services/storage/LogFormat.ts"
 import { readLog } from "./readLog.ts"

@@ -1,13 +1,15 @@
 /** Words the declared guarantees of strategies for `docs/guarantees.md`. */
 import { Array, Record, String } from "effect"
 import type { Challenge, Strategy } from "../../../../src/challenges/Challenge.ts"
+import * as Guarantees from "../../../../src/challenges/Guarantees.ts"
 import { type Check, checks, type Exception, type Fault, faults } from "../../../../src/challenges/Guarantees.ts"
 
 export type Row = ReadonlyArray<string>
 
 /**
  * A table of the strategies of these challenges, and a list of their exceptions. Strategies with equal guarantees share
- * a row, and those with the same exception share an item. The defaults come first.
+ * a row, and those with the same exception share an item. The defaults come first. A {@link common} exception is only
+ * named.
  */
 export const guaranteesText = (challenges: ReadonlyArray<Challenge>): string => {
   const isMixed = new Set(challenges.map(({ workload }) => workload)).size > 1
@@ -28,24 +30,50 @@ export const guaranteesText = (challenges: ReadonlyArray<Challenge>): string => 
   }
   const shown = challenges.some(hasData)
     ? Object.entries(columns).filter(([, cell]) => entries.some(({ strategy }) => cell(strategy) !== "nothing"))
-    : Object.entries({ "A request needs": columns["A write needs"] })
+    : Object.entries({ Needs: columns.Needs })
   const rows = grouped((strategy) => [shown.map(([, cell]) => cell(strategy)).join(" | ")])
   const exceptions = grouped(({ exceptions: own = [], start }) => [
     ...(start ? [ofStart(start)] : []),
-    ...own.map(excepted)
+    ...own.map((exception) => nameOfCommon(excepted(exception)) ?? excepted(exception))
   ])
+  const items = [...Map.groupBy(exceptions, ([labels]) => labels)].map(([labels, same]) =>
+    [`- ${labels}:`, ...same.map(([, text]) => text)].join(same.length > 1 ? "\n  - " : " ")
+  )
   return [
     `<!-- prettier-ignore -->\n${table(["Strategies", ...shown.map(([title]) => title)], rows)}`,
-    ...(exceptions.length > 0 ? [exceptions.map((parts) => `- ${parts.join(": ")}`).join("\n")] : [])
+    ...(exceptions.length > 0 ? [items.join("\n")] : [])
   ].join("\n\n")
+}
+
+/** The list that explains the {@link common} exceptions. */
+export const commonText = (): string =>
+  Object.entries(common)
+    .map(([name, exception]) => `- **${name}:** ${excepted(exception)}`)
+    .join("\n")
+
+/** The exceptions that the strategies of several challenges have, by their names on the page. */
+const common: Readonly<Record<string, Exception>> = {
+  "Hidden data": Guarantees.replicated.exceptions![0]!,
+  Contention: Guarantees.racing.exceptions![0]!,
+  "Forgotten votes": Guarantees.raft.exceptions![0]!,
+  "Reused positions": Guarantees.reusesPositions,
+  "Positions from a wrong clock": Guarantees.leaderless().exceptions!.at(-1)!,
+  "Repeated writes": Guarantees.appliesTwice("uniqueness", "consistency")
+}
+
+const nameOfCommon = (text: string): string | undefined => {
+  const found = Object.entries(common).find(([, exception]) => excepted(exception) === text)
+  return found && `[${found[0]}](#common-exceptions).`
 }
 
 const columns = {
   Levels: ({ levels = ["memory"], survivesCrash }: Strategy) =>
     survivesCrash ? "not needed" : levels.includes("replicated") ? "all" : levels.map(code).join(", "),
-  "A read needs": ({ needs }: Strategy) => all(needs.read),
-  "A write needs": ({ needs }: Strategy) => all(needs.write),
-  "Age of a read": ({ readAge: { seconds, through } }: Strategy) =>
+  Needs: ({ needs: { read, write } }: Strategy) =>
+    all(read) === all(write)
+      ? all(read)
+      : `${read.length > 0 ? `${all(read)} to read, and ` : ""}${all(write)} to write`,
+  Age: ({ readAge: { seconds, through } }: Strategy) =>
     seconds === Infinity ? "any" : `${seconds} s${through.length > 0 ? `, through ${all(through)}` : ""}`
 }
 
