@@ -49,7 +49,7 @@ export const admit = (facts: Facts): Admission => {
       return { _tag: "Refuse", text: `${lacking(facts, lost)}. Acknowledged writes would be lost: ${waysOn(facts)}` }
     }
     if (lost.hasWrites && !isPeerUp) {
-      const text = `${lacking(facts, lost)}, and no peer with data is up. Start such a peer, or ${waysOn(facts)}`
+      const text = `${lacking(facts, lost)}, and no peer with data is running. Start such a peer, or ${waysOn(facts)}`
       return { _tag: "Wait", text }
     }
   }

@@ -132,7 +132,7 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
       yield* there.start(line("--nodes 3 --node n2"), "n2")
       const before = everything(there.state)
       const next = yield* there.start(line("--nodes 3 --node n0"))
-      yield* next.errorOutput(/(n0 waits: .* no peer with data is up)/)
+      yield* next.errorOutput(/(n0 waits: .* no peer with data is running)/)
       assert.isFalse(yield* Lease.isTaken(demo, n0))
       assert.deepStrictEqual(everything(there.state), before)
       yield* here.start(line("--nodes 3 --node n1"), "n1")
