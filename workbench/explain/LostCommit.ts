@@ -51,7 +51,7 @@ const pathsOf = (commit: LostCommit, name: string, stored: unknown, isInLog: boo
   const isOfLog = owner === "the log" || (owner === "unnamed" && isInLog)
   const value = fromJsonText(stored)
   if (!Predicate.isObjectOrArray(value)) {
-    // A node may also store the next offset to read.
+    // A node may also store the next offset to read. So a commit that falls by one gets no cause.
     const isCommit = (number: number) => commit.offsets.has(number) || commit.offsets.has(number - 1)
     return isOfLog && numbersIn(value).some(isCommit) ? [name] : []
   }
@@ -71,7 +71,10 @@ const ownerOf = (log: string, name: string): "the log" | "another log" | "a shar
   return wordsOfLog.length > 0 && wordsOfLog.every((word) => words.includes(word)) ? "the log" : "unnamed"
 }
 
-/** A name like `commits_3`, and any other name of a shard. A key's name has quotes. */
+/**
+ * A name like `commits_3`, and any other name of a shard. A key's name has quotes. If such a key belongs to log 3
+ * instead, a field like `c1` in its value is mistaken for log 1.
+ */
 const namesOfShards: ReadonlyArray<RegExp> = [/^"?commits[^\da-z]?\d+"?$/i, nameOfShard]
 
 /** The parts of a value that may hold a commit, with their names. A long list of scalars holds records. */
