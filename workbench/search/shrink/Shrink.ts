@@ -32,7 +32,9 @@ export interface Shrunk {
 
 /**
  * Shrinks a run that has the anomaly `options.name`. The result must fail without gaps in the names of its nodes too,
- * because gaps break a correct node that computes its place in a ring or a tree from its name.
+ * because gaps break a correct node that computes its place in a ring or a tree from its name. If it passes
+ * without them, a second search starts from the whole run, and removes only the last nodes. Each search has its own
+ * time limit.
  */
 export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, options: Options<R>) {
   // A node's name decides its random numbers, so the nodes keep their names until the run is small.
