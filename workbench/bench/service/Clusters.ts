@@ -121,7 +121,7 @@ const urlOf =
   (ports: ReadonlyArray<number>, leader: Effect.Effect<number, unknown>): Cluster["urlOf"] =>
   (role) =>
     leader.pipe(
-      Effect.retry({ schedule: Schedule.spaced("100 millis"), times: 600 }),
+      Effect.retry({ schedule: Schedule.spaced("100 millis"), times: 1_200 }),
       Effect.map((index) => local(ports[(index + (role === "leader" ? 0 : 1)) % ports.length]!)),
       Effect.orDie
     )

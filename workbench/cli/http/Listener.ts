@@ -1,6 +1,6 @@
 /** Listens for HTTP requests on a port of this machine, and rejects requests from pages of other sites. */
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
-import { ByteSize, Effect, Layer, Predicate } from "effect"
+import { ByteSize, Effect, Layer, Predicate, References } from "effect"
 import { HttpRouter, HttpServer, HttpServerRequest, HttpServerResponse, type Headers } from "effect/http"
 import { createServer } from "node:http"
 import * as Net from "node:net"
@@ -31,7 +31,9 @@ export const serve = <A, E, R>(
     Layer.provide(
       HttpRouter.serve(Layer.merge(routes, guard(host, access)), { disableListenLog: true, disableLogger: true })
     ),
-    Layer.provide(listen(host, port, free))
+    Layer.provide(listen(host, port, free)),
+    // The server would otherwise make a span for every request, which nothing reads.
+    Layer.provide(Layer.succeed(References.TracerEnabled, false))
   )
 
 /** The size of the longest body of a request that a server reads. */
