@@ -38,9 +38,11 @@ export const make = Effect.fnUntraced(function* (
 
   /** Decides on a node's start, and changes nothing. */
   const admit = Effect.fnUntraced(function* (node: NodeId) {
+    // A running node writes its folder first. So in this order, its folder never looks older than the server's record.
+    const recorded = yield* recordOf(node)
     const { hasLogs, ...found } = yield* NodeFolder.read(yield* DataFolder.pathOf(directory, node))
     const record = found.record ?? (yield* EarlierReleases.recordOfFolder(cluster, node, found.path, hasLogs))
-    const [folder, recorded] = [{ ...found, record }, yield* recordOf(node)]
+    const folder = { ...found, record }
     const origin = Option.getOrUndefined(yield* origins.read("origin"))?.value
     const facts = { node, folder, recorded, cluster: { id, origin, size: nodes.length }, isPeerUp: false }
     // Asking a paused peer takes seconds, so only a node that would wait asks.

@@ -1,0 +1,40 @@
+import { mkdirSync, writeFileSync } from "node:fs"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, FileSystem, Layer } from "effect"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import * as JournalList from "../../../../src/services/storage/JournalList.ts"
+import * as FolderGuard from "../../../cli/member/FolderGuard.ts"
+import type { Lease } from "../../../nats/Lease.ts"
+import * as NatsCluster from "../../../nats/NatsCluster.ts"
+import * as NatsServer from "../../../testbed/NatsServer.ts"
+import { temporaryDirectory } from "../../support/cli/Printed.ts"
+
+const [demo, n0] = [NatsCluster.ClusterName.make("demo"), NodeId.make("n0")]
+
+const journals = [{ name: "values", kind: "local", hasWrites: true, isOpenedAtStart: true, isNew: false }] as const
+
+describe.skipIf(!NatsServer.isInstalled)("the guard of a folder", () => {
+  it.live("admits a successor although the running node reports progress while its folder is read", () =>
+    Effect.gen(function* () {
+      const [fileSystem, root] = [yield* FileSystem.FileSystem, yield* temporaryDirectory]
+      const address = NatsServer.addressOf((yield* NatsServer.NatsServer).url)
+      yield* NatsCluster.join(demo, { challenge: "3a", strategy: "single", build: "any", size: 1 })
+      mkdirSync(`${root}/n0`)
+      writeFileSync(`${root}/n0/values.log`, "")
+      yield* JournalList.write(`${root}/n0`, { progress: 1, journals })
+      const guard = yield* FolderGuard.make(demo, [n0], root, address)
+      const report = yield* guard.begin({ node: n0, isHeld: () => true } as Lease)
+
+      const advance = JournalList.write(`${root}/n0`, { progress: 2, journals }).pipe(
+        Effect.andThen(report),
+        Effect.provideService(FileSystem.FileSystem, fileSystem)
+      )
+      const admitted = yield* Effect.provideService(guard.admit(n0), FileSystem.FileSystem, {
+        ...fileSystem,
+        readFileString: (path) => Effect.tap(fileSystem.readFileString(path), () => Effect.orDie(advance))
+      })
+      assert.deepInclude(admitted, { _tag: "Start", isKnown: true })
+    }).pipe(Effect.scoped, Effect.provide(Layer.merge(NatsServer.layerConnected, NodeServices.layer)))
+  )
+})
