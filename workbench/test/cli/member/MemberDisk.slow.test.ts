@@ -161,6 +161,21 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
     })
   )
 
+  it.live("keeps running with its data if a second cluster up would replace all replicas by empty ones", () =>
+    onServer(function* () {
+      const [{ call, start }, root] = [yield* machine(), yield* temporaryDirectory]
+      const inFolder = (name: string) => `cluster up 3b --nodes 2 --data-dir ${root}/${name}`
+      const first = yield* start(inFolder("data"), "n0", "n1")
+      yield* Effect.all([call(set.write), call('n1 broadcast {"message":78}'), first.stop])
+      yield* start(inFolder("data"), "n0", "n1")
+      const second = yield* start(inFolder("date"))
+      assert.match(yield* second.errorOutput(/(would replace the running nodes|n\d is up)/), /would replace/)
+      assert.strictEqual((yield* second.ending).code, 2)
+      assert.deepStrictEqual(globSync("*", { cwd: root }), ["data"])
+      assert.include(yield* call(set.read), "77")
+    })
+  )
+
   it.live("needs no folder if it has never opened a journal", () =>
     onServer(function* () {
       const [here, there] = [yield* machine(), yield* machine()]
