@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process"
 import { existsSync, readdirSync, readFileSync } from "node:fs"
 import { basename, dirname, join, relative } from "node:path"
 import { build, defineConfig, type Plugin } from "rolldown"
+import { compiledEagerly } from "./tools/build/compiledEagerly.ts"
 import { digestOf } from "./tools/build/digest.ts"
 import * as Licences from "./tools/build/Licences.ts"
 import { onlyUsedExports } from "./tools/build/onlyUsedExports.ts"
@@ -61,8 +62,17 @@ const licences = Licences.make()
 
 const target = { target: "node26" } as const
 
-/** The modules that a node loads only if its challenge needs them: the challenges' folders, Raft and replication. */
-const ofSomeNodes = /\/src\/(challenges\/[^/]+\/|(services\/(namespaces\/)?)?(raft|replication)\b)/i
+/**
+ * The files of a node, apart from one for Raft and one for each challenge's folder. Every further file would slow down a
+ * start, so all code that is not specific to those stays in the first.
+ */
+const groups = [
+  { name: "startNode", test: (id: string) => !ofChallenge.test(id) && !ofRaft.test(id) && !ofReplication.test(id) },
+  { name: "replication", test: (id: string) => ofReplication.test(id) }
+]
+const ofChallenge = /\/src\/challenges\/(?!shared)[^/]+\//
+const ofRaft = /\/src\/(raft\.ts|services\/(raft\/|namespaces\/Raft))/
+const ofReplication = /\/src\/(replication\.ts|services\/replication\/|challenges\/shared\/(Lamport|Optimistic))/
 
 /**
  * Builds the code of a node separately from the other commands. In a single build they would share chunks of Effect, and a
@@ -84,15 +94,15 @@ const node: Plugin = {
       output: {
         format: "esm",
         minify: true,
+        charset: "ascii",
         entryFileNames: "glomers-node.mjs",
         chunkFileNames: ({ facadeModuleId, name }) =>
           `glomers-node-${name === "challenge" ? basename(dirname(facadeModuleId!)) : name}.mjs`,
-        // Every further file slows down a start, so the code that most nodes need stays in one.
-        codeSplitting: { groups: [{ name: "startNode", test: (id) => !ofSomeNodes.test(id) }] }
+        codeSplitting: { groups }
       }
     })
     for (const chunk of output.filter((file) => file.type === "chunk")) {
-      this.emitFile({ type: "asset", fileName: chunk.fileName, source: chunk.code })
+      this.emitFile({ type: "asset", fileName: chunk.fileName, source: compiledEagerly(chunk.code) })
     }
   }
 }
