@@ -14,6 +14,7 @@ export { CompletedListOperation, ListOperation } from "./protocol/WorkloadCalls.
 
 // The parts from which `Policy` builds its schedules of retries
 export { after, backOff, unlessInvalid, upToWaitTimeout } from "./services/Policy.ts"
+export { retryAfterError } from "./services/Time.ts"
 
 // Restarts, of a node and of its stores
 export { startedAt } from "./services/shared/Incarnation.ts"
