@@ -40,6 +40,9 @@ export interface Options<A> {
  * Searches a run in which something happened at the given times, in nanoseconds of its journal. `fails` runs a future
  * and tells whether it fails like the run. The run cannot have gone wrong before `sinceNanos`, so the start is the only
  * earlier moment that is tried.
+ *
+ * The result can be the start because most other seeds begin with a fault that hides the bug. The failing run lacks
+ * that fault, so the output cannot list it.
  */
 export const pinpoint = Effect.fn("pinpoint")(function* <E, R>(
   times: Iterable<number>,

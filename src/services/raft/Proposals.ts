@@ -6,6 +6,7 @@
  * - A timer cannot distinguish a lost command from a slow one. So it repeats commands only a few times, and only while
  *   that costs about as much as a heartbeat. Otherwise it sends `Inquire`, which travels behind the commands. The
  *   leader answers with the commands that are `Missing`, and only those are sent again.
+ * - A follower's command crosses the link twice, to the leader and back, so a long one times out sooner there.
  */
 import type { NodeId } from "../../protocol/NodeId.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"

@@ -114,7 +114,8 @@ export const isCrowded = ({ capacity, kept, share, used }: Usage): boolean =>
 
 /**
  * The limit for the files of all journals, which needed `opened` bytes at first. A full journal refuses the writes of
- * clients, but still stores the records of its peers, and the votes without which Raft cannot take a snapshot.
+ * clients, but still stores the records of its peers, and the votes without which Raft cannot take a snapshot. Past
+ * this limit, the node acts as on a full disk.
  */
 export const withReserve = (capacity: number, opened: number): number =>
   Math.max(capacity + capacity / 8, opened + capacity / 64)

@@ -12,6 +12,7 @@ interface Row {
   readonly bounds: Omit<Bounds, "atMost">
 }
 
+/** Raft with three nodes, two operations and a timer has too many states. */
 const rows: ReadonlyArray<Row> = [
   { name: "replication", size: 2, operations: 3, bounds: { drops: 1, crashes: 1, timers: 0 } },
   { name: "replication", size: 3, operations: 2, bounds: { drops: 1, crashes: 0, timers: 1 } },

@@ -1,6 +1,8 @@
 /**
  * Drops items from memory, without which a node's memory would grow with every item. An item is dropped once it is
  * _stable_, which means that all nodes have it, or once its log is too long. `Snapshots` helps a peer that lacks it.
+ *
+ * After Wuu and Bernstein, "Efficient Solutions to the Replicated Log and Dictionary Problems" (1984).
  */
 import { type Common, peersOf, reportedCount, roleOf } from "./Common.ts"
 import * as Logs from "./Logs.ts"

@@ -1,4 +1,8 @@
-/** `glomers check`: judges a stored run and prints the verdict. */
+/**
+ * `glomers check`: judges a stored run and prints the verdict.
+ *
+ * Unlike the steps of `test`, its steps show no variables, and take a `write` on an old state of `seq-kv` for a change.
+ */
 import { Console, Effect, Option, Path, Struct } from "effect"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { singleRegister } from "../../../checkers/LinKvChecker.ts"

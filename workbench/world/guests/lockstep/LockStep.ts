@@ -127,6 +127,7 @@ const start = (
   }
 
   takeTurn(() => {
+    // A program's random numbers all follow from this seed, so the replays of `pinpoint` do not vary them.
     const seed = Math.floor(machine.random() * 2 ** 32)
     connection = Connection.open({ ...launch, ...clocks(), seed, pid: aboveRealPids + machine.pid }, listener)
   })

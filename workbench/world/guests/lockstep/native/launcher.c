@@ -50,7 +50,10 @@ static bool connectPipes(void) {
   return dprintf(CONTROL, "ready\n") > 0 && read(CONTROL, &answer, 1) == 1;
 }
 
-/* SIGKILL leaves the launcher no time to clean up. The kernel then kills this process group, as the pipe closes. */
+/*
+ * SIGKILL leaves the launcher no time to clean up. The kernel then kills this process group, as the pipe closes. Only
+ * a daemon that has left the group survives.
+ */
 static void dieWithLauncher(int lifeline) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   move(lifeline, LIFELINE);
