@@ -156,6 +156,7 @@ void wakeThread(Thread *thread, Wakeup why);
 /*
  * Marks a point at which the kernel could interrupt the calling thread, and sometimes does so. A thread that holds the
  * lock of a stream is not interrupted, because glibc takes such locks itself, and would really wait for the thread.
+ * Rust takes a free lock without such a point, so lines that its threads write to `stdout()` in pieces are never torn.
  */
 void preempt(void);
 
