@@ -18,27 +18,32 @@ inputs:
 runs:
   using: composite
   steps:
-    - name: Note the workflow's PATH
+    - name: Note the workflow's Node
       id: workflow
       shell: bash
-      run: echo "path=$PATH" >> "$GITHUB_OUTPUT"
+      run: |
+        links=$(mktemp -d "$RUNNER_TEMP/workflow-node.XXXXXX")
+        for name in node npm npx; do
+          if program=$(command -v $name); then ln -s "$program" "$links"; fi
+        done
+        echo "links=$links" >> "$GITHUB_OUTPUT"
 
     - uses: actions/setup-node@v7
       with:
         node-version: 26
         package-manager-cache: false
 
-    # From the next step on, the workflow and the program under test find their own Node again. The runner moves each
-    # folder in GITHUB_PATH to the front of the PATH, so the folders are written in reverse order.
+    # From the next step on, the workflow and the program under test find their own Node again. A folder in
+    # GITHUB_PATH precedes even a PATH that a later step sets, so this folder has only the links to that Node.
     # With NODE_ENV=production, npm would leave out the tools that build glomers.
     - name: Build glomers
       id: build
       shell: bash
       working-directory: ${{ github.action_path }}
       env:
-        WORKFLOW_PATH: ${{ steps.workflow.outputs.path }}
+        LINKS: ${{ steps.workflow.outputs.links }}
       run: |
-        node -p 'process.env.WORKFLOW_PATH.split(":").reverse().join("\n")' >> "$GITHUB_PATH"
+        echo "$LINKS" >> "$GITHUB_PATH"
         echo "node=$(command -v node)" >> "$GITHUB_OUTPUT"
         [ -e dist ] || npm ci --include=dev --no-audit --no-fund
         [ -e dist ] || npm run build

@@ -22,7 +22,7 @@ const ofCaller = { NODE_ENV: "production" }
 
 /**
  * Runs the scripts of `action.yml` as a workflow does, whose own Node is a script in the folder `own`. For `setup-node`
- * it adds the Node of this test. Returns the last script's result, and the PATH before and after the action.
+ * it adds the Node of this test. Returns the last script's result, and a function that runs a later step.
  */
 const runAction = Effect.fnUntraced(function* (
   folders: { readonly action: string; readonly temp: string; readonly workspace: string },
@@ -42,9 +42,10 @@ const runAction = Effect.fnUntraced(function* (
   const own = `${folders.temp}/own`
   yield* fileSystem.makeDirectory(own, { recursive: true })
   yield* fileSystem.writeFileString(`${own}/node`, ownNode, { mode: 0o755 })
-  const before = [...new Set([own, ...process.env["PATH"]!.split(delimiter)])]
-  let path = before
-  const addToPath = (folder: string) => void (path = [...new Set([folder, ...path])])
+  // The runner puts the folders of GITHUB_PATH before the PATH of each later step, even if that step sets its own.
+  let added: ReadonlyArray<string> = []
+  const addToPath = (folder: string) => void (added = [...new Set([folder, ...added])])
+  const pathWith = (...first: ReadonlyArray<string>) => [...added, ...first, own, process.env["PATH"]].join(delimiter)
 
   let last = { code: 0, output: "" }
   for (const { env = {}, id, "working-directory": cwd = folders.workspace, run: script, uses } of runs.steps) {
@@ -53,7 +54,7 @@ const runAction = Effect.fnUntraced(function* (
     } else if (script !== undefined && last.code === 0) {
       const [GITHUB_OUTPUT, GITHUB_PATH] = yield* Effect.replicateEffect(fileSystem.makeTempFileScoped(), 2)
       const variables = Object.fromEntries(Object.entries(env).map(([name, value]) => [name, evaluated(value)]))
-      const all = { ...ofCaller, ...variables, GITHUB_OUTPUT, GITHUB_PATH, PATH: path.join(delimiter) }
+      const all = { ...ofCaller, ...variables, GITHUB_OUTPUT, GITHUB_PATH, RUNNER_TEMP: folders.temp, PATH: pathWith() }
       last = yield* ending(all, evaluated(cwd), "bash", "--noprofile", "--norc", "-eo", "pipefail", "-c", script)
       for (const [, name, value] of (yield* fileSystem.readFileString(GITHUB_OUTPUT)).matchAll(/^(\w+)=(.*)/gm)) {
         values.set(`steps.${id}.outputs.${name}`, value!)
@@ -64,7 +65,9 @@ const runAction = Effect.fnUntraced(function* (
     }
   }
   const report = runs.steps.find(({ uses }) => uses?.startsWith("actions/upload-artifact@"))?.with?.["path"] ?? ""
-  return { ...last, report: evaluated(String(report)), before, after: path }
+  const later = (script: string, ...first: ReadonlyArray<string>) =>
+    Effect.map(ending({ PATH: pathWith(...first) }, folders.workspace, "bash", "-c", script), ({ output }) => output)
+  return { ...last, report: evaluated(String(report)), later }
 })
 
 /** The Node of a workflow. The programs that it runs can tell, and glomers refuses it. */
@@ -96,7 +99,6 @@ layer(NodeServices.layer, { excludeTestServices: true })("the action", (it) => {
           const inputs = { challenge: "2", bin: "./node", flags: flags + argument }
           const result = yield* runAction({ action, temp, workspace }, inputs)
           assert.strictEqual(result.code, code, result.output)
-          assert.deepStrictEqual(result.after.slice(0, result.before.length), result.before)
           const files = yield* fileSystem.readDirectory(result.report, { recursive: true })
           assert.lengthOf(
             files.filter((name) => name.endsWith("report.html")),
@@ -119,6 +121,22 @@ layer(NodeServices.layer, { excludeTestServices: true })("the action", (it) => {
       const { code, output } = yield* runAction(folders, { challenge: "1", bin: "./node" })
       assert.strictEqual(code, 2)
       assert.match(output, /^::stop-commands::(\w{32})\n {2}::error::a line of the log\n::\1::\n$/)
+    })
+  )
+
+  it.effect("leaves later steps their own Node, and the programs that they put first on their PATH", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* fileSystem.makeTempDirectoryScoped()
+      for (const name of ["dist", "own", "venv"]) {
+        yield* fileSystem.makeDirectory(`${folder}/${name}`)
+        yield* fileSystem.writeFileString(`${folder}/${name}/tool`, `#!/bin/sh\necho ${name}\n`, { mode: 0o755 })
+      }
+      yield* fileSystem.writeFileString(`${folder}/dist/glomers.mjs`, "")
+      const folders = { action: folder, temp: folder, workspace: folder }
+      const { later } = yield* runAction(folders, { challenge: "1", bin: "node" })
+      assert.strictEqual(yield* later("node -p process.versions.node; tool"), "22.0.0\nown\n")
+      assert.strictEqual(yield* later("tool", `${folder}/venv`), "venv\n")
     })
   )
 })
