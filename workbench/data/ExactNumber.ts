@@ -18,13 +18,6 @@ import * as JsonParser from "../../src/protocol/JsonParser.ts"
  */
 export type ExactNumber = RawNumber
 
-declare global {
-  interface JSON {
-    rawJSON(text: string): RawNumber
-    isRawJSON(value: unknown): value is RawNumber
-  }
-}
-
 export const isExactNumber = (value: unknown): value is ExactNumber => JSON.isRawJSON(value)
 
 /** Converts a number like `3.0` to an integer, and returns any other value unchanged. */

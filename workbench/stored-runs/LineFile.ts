@@ -36,9 +36,6 @@ export const write = Effect.fn("LineFile.write")(function* <A>(
 /** The file name extension for zstd. */
 export const compressed = ".zst"
 
-/** Whether this Node.js has zstd, which came with 22.15. */
-export const hasZstd = "createZstdCompress" in Zlib
-
 const fastest = { params: { [Zlib.constants.ZSTD_c_compressionLevel]: 1 } }
 
 /**
