@@ -2,7 +2,8 @@
  * Decides from a history whether a node has started with the data of an earlier test: its first reads show values that
  * no client has written yet, and all anomalies can follow from those values.
  */
-import { Number as Numbers, Predicate } from "effect"
+import { Array as Arr, Number as Numbers, Predicate } from "effect"
+import { isFinalRead } from "../checkers/FinalReads.ts"
 import type { Finding } from "../checkers/findings/Finding.ts"
 import { logs } from "../checkers/findings/logs.ts"
 import { transactions } from "../checkers/findings/transactions.ts"
@@ -82,43 +83,64 @@ export const ofStore: Suspect = (workload, history, options) => {
 }
 
 /**
- * A first read is further from zero than the additions so far and one more can take it. The final reads must be wrong
- * by that much, or by the sum of all first reads, if each node has kept only its own total.
- *
- * A node that counts each addition k times is wrong by k - 1 times their sum. Its first reads could account for k + 1
- * times the additions before them, which is less for every k from 2 on if those are less than a third of the sum.
+ * A first read is further from zero than the additions so far and one more can take it. Each node's final read must be
+ * wrong by as much as its first read. If the final reads agree, each node may also have kept only its share of that
+ * total. The reads prove nothing if a node that counts additions several times could have given them all.
  */
 export const ofCounter: Suspect = (_, history, options) => {
-  const firsts = new Map<string, { readonly total: number; readonly added: number }>()
-  let [added, sum] = [0, 0]
-  for (const operation of clientOperations(history)) {
-    const { f, type, value } = operation
-    if (Predicate.isNumber(value) && type === (f === "add" ? "invoke" : "ok")) {
-      if (f === "add") {
-        added += Math.abs(value)
-        sum += value
-      } else {
-        getOrInsert(firsts, nodeName(operation, options), () => ({ total: value, added }))
-      }
-    }
-  }
-  const [node, first] = [...firsts].find(([, { added, total }]) => Math.abs(total) > added + maxAddition) ?? []
-  const early = Numbers.sumAll(Array.from(firsts.values(), ({ added }) => added))
-  if (node === undefined || first === undefined || 3 * early >= Math.abs(sum)) {
+  const totals = totalsOf(history, options)
+  const firsts = Array.from(Map.groupBy(totals, ({ node }) => node).values(), (ofNode) => ofNode[0]!)
+  const first = firsts.find(({ added, subtracted, total }) => Math.abs(total) > added + subtracted + maxAddition)
+  if (first === undefined || mayCountAgain(totals)) {
     return undefined
   }
-  const starts = [-1, 1].flatMap((sign) => [
-    first.total + sign * first.added,
-    Numbers.sumAll(Array.from(firsts.values(), ({ added, total }) => total + sign * added))
-  ])
-  const [lowest, highest] = [Math.min(...starts), Math.max(...starts)]
+  const finals = new Set(totals.flatMap(({ isFinal, total }) => (isFinal ? [total] : [])))
+  const startsOf = (node: string): ReadonlyArray<number> =>
+    (finals.size === 1 ? [firsts, ...firsts.map(Arr.of)] : [firsts.filter((each) => each.node === node)]).flatMap(
+      (some) => [
+        Numbers.sumAll(some.map(({ added, total }) => total - added)),
+        Numbers.sumAll(some.map(({ subtracted, total }) => total + subtracted))
+      ]
+    )
   const isShifted = (finding: Finding): boolean =>
     finding.kind === "final-read-unacceptable" &&
-    finding.expected.some(
-      ([low, high]) => low + lowest <= Number(finding.returned) && Number(finding.returned) <= high + highest
-    )
-  const explains: Suspicion["explains"] = (findings) => findings.every(isShifted)
-  return { node, values: [first.total], explains }
+    finding.expected.some(([low, high]) => {
+      const [returned, starts] = [Number(finding.returned), startsOf(finding.node)]
+      return low + Math.min(...starts) <= returned && returned <= high + Math.max(...starts)
+    })
+  return { node: first.node, values: [first.total], explains: (findings) => findings.every(isShifted) }
+}
+
+/** A read of a counter, and how much clients had begun to add and to subtract by then. */
+interface Total {
+  readonly node: string
+  readonly total: number
+  readonly isFinal: boolean
+  readonly added: number
+  readonly subtracted: number
+}
+
+const totalsOf = (history: History, options: CheckOptions): ReadonlyArray<Total> => {
+  let [added, subtracted] = [0, 0]
+  return clientOperations(history).flatMap((operation) => {
+    const { f, type, value } = operation
+    if (Predicate.isNumber(value) && f === "add" && type === "invoke") {
+      added += Math.max(value, 0)
+      subtracted += Math.max(-value, 0)
+    }
+    return Predicate.isNumber(value) && f === "read" && type === "ok"
+      ? [{ node: nodeName(operation, options), total: value, isFinal: isFinalRead(operation), added, subtracted }]
+      : []
+  })
+}
+
+/** Whether all reads fit a node that counts additions up to twice, or each as many times as the last read shows. */
+const mayCountAgain = (totals: ReadonlyArray<Total>): boolean => {
+  const fit = (times: number): boolean =>
+    totals.every(({ added, subtracted, total }) => -times * subtracted <= total && total <= times * added)
+  const last = totals.at(-1)!
+  const factor = last.total / (last.added - last.subtracted)
+  return fit(2) || (Number.isInteger(factor) && fit(factor) && totals.every(({ total }) => total % factor === 0))
 }
 
 const maxAddition = 5

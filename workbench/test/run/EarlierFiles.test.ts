@@ -36,9 +36,14 @@ const run = (
 const requestsOf = ({ journal }: TestRecord) =>
   journal.flatMap(({ event, message }) => (event === "send" && isClient(message.src) ? [message.body] : [])).slice(1)
 
-const outcomeOf = (workload: WorkloadName, seed: number, record: TestRecord, hasRealFiles = true) => {
-  const { anomalies, valid } = judge(workload, optionsOf(seed), { ...record, hasRealFiles })
-  const isWithheld = `${anomalies[0]?.message}`.startsWith("n0 seems to have started with the files of an earlier test")
+const outcomeOf = (
+  workload: WorkloadName,
+  options: TestOptions.TestOptions,
+  record: TestRecord,
+  hasRealFiles = true
+) => {
+  const { anomalies, valid } = judge(workload, options, { ...record, hasRealFiles })
+  const isWithheld = /^n\d seems to have started with the files of an earlier test/.test(`${anomalies[0]?.message}`)
   return valid ? "valid" : isWithheld ? "no verdict" : "invalid"
 }
 
@@ -52,7 +57,9 @@ const outcomesOf = (
   Effect.map(
     Effect.forEach(seeds, (seed) => run(workload, seed, earlier, edit)),
     (records) =>
-      [true, false].map((isReal) => records.map((record, at) => outcomeOf(workload, seeds[at]!, record, isReal)))
+      [true, false].map((isReal) =>
+        records.map((record, at) => outcomeOf(workload, optionsOf(seeds[at]!), record, isReal))
+      )
   )
 
 const stateful = "broadcast g-set g-counter pn-counter kafka txn-rw-register txn-list-append lin-kv".split(" ")
@@ -72,6 +79,42 @@ describe("a right node that starts with the data of an earlier run", () => {
   )
 })
 
+describe.each(["g-counter", "pn-counter"] as const)("five nodes of %s with late first reads", (workload) => {
+  /** Each node sends its additions to its peers, and reads the expression `total` of all additions and its `own`. */
+  const outcomesWith = Effect.fnUntraced(function* (total: string) {
+    const program = write({
+      "node.mjs": `import { createInterface } from "node:readline"
+        let [ids, sum, own] = [[], 0, 0]
+        for await (const line of createInterface({ input: process.stdin })) {
+          const { src, dest: id, body: { type, delta = 0, msg_id, node_ids = ids } } = JSON.parse(line)
+          const send = (dest, body) => console.log(JSON.stringify({ src: id, dest, body }))
+          ids = node_ids
+          sum += delta
+          own += type === "add" ? delta : 0
+          for (const peer of ids) if (type === "add" && peer !== id) send(peer, { type: "plus", delta })
+          if (msg_id) send(src, { type: type + "_ok", in_reply_to: msg_id, ...(type === "read" && { value: ${total} }) })
+        }`
+    })
+    const outcomes = new Set<string>()
+    for (let seed = 1; seed <= 8; seed++) {
+      const options = TestOptions.make({ nodeCount: 5, rate: 5, timeLimit: "10 seconds", seed: String(seed) })
+      const record = yield* InProcessTest.run({ program }, workloads[workload], options)
+      outcomes.add(outcomeOf(workload, options, record))
+    }
+    return [...outcomes]
+  })
+
+  it.effect.each([
+    ["have an old total", "sum + 50", "no verdict"],
+    ["have an old total, except for two new nodes", `sum + (id < "n3" ? 50 : 0)`, "no verdict"],
+    ["count each addition twice", "2 * sum", "invalid"],
+    ["count each addition five times", "5 * sum", "invalid"],
+    ["count the additions of their peers four times", "4 * sum - 3 * own", "invalid"]
+  ] as const)("that %s", ([, total, outcome]) =>
+    Effect.map(outcomesWith(total), (outcomes) => assert.deepStrictEqual(outcomes, [outcome]))
+  )
+})
+
 type Case = readonly [mistake: string, WorkloadName, old: string, edited: string]
 
 const lists = "[[], [], new Map(), {}]"
@@ -83,7 +126,7 @@ describe("a wrong node on real files", () => {
       Effect.gen(function* () {
         for (let seed = 1; seed <= 20; seed++) {
           const record = yield* run(workload, seed, [], ["sum += delta", `sum += ${times} * delta`], "30 millis")
-          assert.notStrictEqual(outcomeOf(workload, seed, record), "no verdict", `seed ${seed}`)
+          assert.notStrictEqual(outcomeOf(workload, optionsOf(seed), record), "no verdict", `seed ${seed}`)
         }
       })
   )
@@ -137,7 +180,7 @@ describe("a wrong node on real files", () => {
     Effect.gen(function* () {
       const earlier = requestsOf(yield* run(workload, 1, [])).slice(0, workload === "broadcast" ? 20 : 400)
       const record = yield* run(workload, 1, earlier, edit)
-      assert.strictEqual(outcomeOf(workload, 1, record), "invalid")
+      assert.strictEqual(outcomeOf(workload, optionsOf(1), record), "invalid")
     })
   )
 })
