@@ -57,6 +57,38 @@ describe.each([
   )
 })
 
+describe.each([
+  ["process.report?.getReport()", "process.report"],
+  ["process.getActiveResourcesInfo?.()", "process.getActiveResourcesInfo"],
+  [
+    `typeof process._getActiveHandles === "function" && process._getActiveHandles().length`,
+    "process._getActiveHandles"
+  ],
+  ["process.finalization?.register({}, () => {})", "process.finalization"],
+  ["performance.nodeTiming?.nodeStart", "performance.nodeTiming"],
+  [`typeof sessionStorage !== "undefined" && sessionStorage.getItem("debug")`, "sessionStorage"]
+])("a node that probes %s", (probe, name) => {
+  const answering = (answer: string) => test(write({ "node.mjs": nodeOf(answer, `void (${probe})`) }))
+
+  it.effect("is valid if it does without that member", () =>
+    Effect.map(answering("echo"), ({ result }) => assert.isTrue(result.valid))
+  )
+
+  it.effect("has no verdict if its run fails, and the error names the member", () =>
+    Effect.map(Effect.flip(answering(`"wrong"`)), ({ message }) =>
+      assert.match(message, new RegExp(`^n0 found no ${name}, .* so it has no verdict`))
+    )
+  )
+})
+
+it.effect("a wrong node keeps its verdict after it imports process, and probes it as a bundle of lodash does", () =>
+  Effect.gen(function* () {
+    const before = `import process from "node:process"; process.binding("util").isDate(new Date())`
+    const { result } = yield* test(write({ "node.mjs": nodeOf(`"wrong"`, before) }))
+    assert.isFalse(result.results.validity)
+  })
+)
+
 it.effect("a wrong node keeps its verdict after the probe of our own library", () =>
   Effect.gen(function* () {
     const { result } = yield* test(catching(`process.getBuiltinModule("node:net").createServer()`, `"wrong"`))

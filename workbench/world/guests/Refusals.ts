@@ -39,6 +39,19 @@ export const make = (machine: Machine) => {
       return new Proxy({}, { get })
     },
 
+    /** Makes members undefined, so that a program can probe for them. Reading one counts as a refusal. */
+    missing: (owner: object, prefix: string, names: ReadonlyArray<string>): void => {
+      for (const name of names) {
+        Object.defineProperty(owner, name, {
+          configurable: true,
+          get: () => void machine.noteRefusal?.(`found no ${prefix}${name}, which is not simulated`, "Do without it"),
+          set: (value: unknown) => {
+            Object.defineProperty(owner, name, { value, writable: true })
+          }
+        })
+      }
+    },
+
     /** Refuses a whole module. */
     module: (name: string, real: Exports): Exports => {
       const instead = alternatives.find(([names]) => names.includes(name))?.[1] ?? notSimulated

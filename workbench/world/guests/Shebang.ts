@@ -31,14 +31,12 @@ export const read = (file: string): Shebang => {
 
 /** Why a program cannot run in simulated time with its `#!` line. Undefined if it can. */
 export const problemOf = (file: string): string | undefined => {
-  const { compiler, ineffective } = read(file)
-  const cannot = (reason: string) => `${file} cannot run in simulated time, as ${reason}, or run it without --simulated`
-  // A bundle keeps the line of its source. The loader refuses the imports of any other JavaScript with such a line.
-  if (compiler !== undefined && !/\.[cm]?js$/.test(file)) {
-    const remedies = "bundle it into a .mjs or .cjs file, name node in that line if Node can run the file"
-    return cannot(`its #! line names the compiler ${compiler}: ${remedies}`)
-  }
-  return ineffective && cannot(`${ineffective} in its #! line would have no effect: do without it`)
+  const { ineffective } = read(file)
+  const remedies = "do without it, or run it without --simulated"
+  return (
+    ineffective &&
+    `${file} cannot run in simulated time, as ${ineffective} in its #! line would have no effect: ${remedies}`
+  )
 }
 
 /** The command of Node.js. */
@@ -62,12 +60,13 @@ const changesNoResult = new RegExp(
   `^(${[
     // Node's defaults.
     "--(experimental-)?(detect-module|json-modules|modules|require-module|strip-types|top-level-await)",
+    "--experimental-specifier-resolution=\\w+",
     // Warnings, stack traces and the size of the heap.
     "--(no|trace)-(deprecation|warnings)(=.*)?|--disable-warning(=.*)?|\\w+Warning|DEP\\d+|--trace-uncaught",
     "--enable-source-maps|--max-(old|semi)-space-size=\\d+",
     // The next word names a module, and is judged by itself.
     "-r|--require|--import|--(experimental-)?loader",
     // The flags of npx, the compilers and Deno that skip a question, a check or a cache.
-    "-[yTAq]|--(yes|esm|transpile-only|no-cache|no-check|quiet|allow-.*)"
+    "-[yTAq]|--(yes|esm|files|transpile-only|no-cache|no-check|no-install|quiet|allow-.*)"
   ].join("|")})$`
 )

@@ -221,7 +221,7 @@ describe("a node in JavaScript", () => {
     [`fs.writeFileSync("/opt/x", "")`, "fs.open /opt/x", `import fs from "node:fs"`],
     [`zlib.ZipEntry.create("a", Buffer.of(1))`, "zlib.ZipEntry.create", `import zlib from "node:zlib"`],
     [`zlib.ZipFile.open("a.zip")`, "zlib.ZipFile.open", `import zlib from "node:zlib"`],
-    [`process.report.getReport()`, "process.report"],
+    [`process.binding("natives")`, "process.binding"],
     [`fs.globSync("*", { exclude: ["a"] })`, "fs.glob with the option exclude", `import fs from "node:fs"`],
     [`fs.globSync("*", { maxDepth: 0 })`, "fs.glob with the option maxDepth", `import fs from "node:fs"`],
     [`fs.globSync("*", { withFileTypes: true })`, "fs.glob with the option withFileTypes", `import fs from "node:fs"`],

@@ -1,6 +1,7 @@
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Echo } from "../../../../src/protocol/WorkloadCalls.ts"
+import * as JudgedTest from "../../../run/JudgedTest.ts"
 import * as Simulation from "../../../run/Simulation.ts"
 import * as ProgramFile from "../../../world/guests/ProgramFile.ts"
 import { nodeOf, removeAll, write } from "../../support/world/guests/programs.ts"
@@ -14,6 +15,8 @@ const ask = (program: string) =>
   Simulation.run({ program }, { size: 1 }, ({ nodes: [node] }) =>
     Effect.map(node.call(Echo.echo, { echo: "hi" }), ({ echo }) => echo)
   )
+
+const test = (program: string) => JudgedTest.run({ program }, { workload: "echo", nodeCount: 1, timeLimit: "1 second" })
 
 const refusalOf = (program: string) => Effect.map(Effect.flip(ProgramFile.check(program)), ({ message }) => message)
 
@@ -64,25 +67,29 @@ describe("the #! line of a simulated node in JavaScript", () => {
     ["./node_modules/.bin/vite-node", "vite-node"],
     ["/usr/bin/env -S node --import tsx", "tsx"],
     ["/usr/bin/env -S node --import=tsx/esm", "tsx"],
-    ["/usr/bin/env -S node --loader ts-node/esm", "ts-node"]
-  ] as const)("is refused with the advice to bundle if it names a compiler: %s", ([line, compiler]) =>
-    Effect.map(refusalOf(programOf(line, "node.ts")), (message) =>
-      assert.include(message, `as its #! line names the compiler ${compiler}: bundle it`)
-    )
+    ["/usr/bin/env -S ts-node --files", "ts-node"],
+    ["/usr/bin/env -S node --loader ts-node/esm --experimental-specifier-resolution=node", "ts-node"]
+  ] as const)("may name a compiler, but then a failure has no verdict, and advises a bundle: %s", ([line, compiler]) =>
+    Effect.gen(function* () {
+      assert.isTrue((yield* test(programOf(line, "node.ts", "echo as string", `import "./part.js"`))).result.valid)
+      const { message } = yield* Effect.flip(test(programOf(line, "node.ts", `"wrong"`)))
+      assert.match(message, new RegExp(`^n0 ran without ${compiler}, .* no verdict\\. Bundle`))
+    })
   )
 
   it.effect.each(["/usr/bin/env tsx", "/usr/bin/env -S npx ts-node -T", "/usr/bin/env -S node --import tsx"])(
-    "may still name a compiler in a bundle: %s",
-    (line) => Effect.map(ask(programOf(line, "node.mjs")), (echo) => assert.strictEqual(echo, "hi"))
+    "may still name a compiler in a bundle, which gets every verdict: %s",
+    (line) =>
+      Effect.map(test(programOf(line, "node.mjs", `"wrong"`)), ({ result }) => assert.isFalse(result.results.validity))
   )
 
   it.effect.each([
     `import "./part"`,
     `import "./part.js"`,
     `process.getBuiltinModule("module").createRequire(import.meta.url)("./part")`
-  ])("that names a compiler is refused if its JavaScript is no bundle: %s", (before) =>
-    Effect.map(Effect.flip(ask(programOf("/usr/bin/env tsx", "node.mjs", "echo", before))), ({ message }) =>
-      assert.match(message, /^n0 cannot load '\.\/part(\.js)?' as tsx would; bundle/)
+  ])("that names a compiler is named after a failure if its JavaScript is no bundle: %s", (before) =>
+    Effect.map(Effect.flip(test(programOf("/usr/bin/env tsx", "node.mjs", `"wrong"`, before))), ({ message }) =>
+      assert.match(message, /n0 ran without tsx, [^]*\. Bundle/)
     )
   )
 })

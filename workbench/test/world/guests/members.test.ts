@@ -72,12 +72,15 @@ describe("simulated JavaScript", () => {
       const problemOf = (owner: string, name: string, isPrimitive: boolean): string | undefined => {
         const treatment = listed.get(`${owner} ${name}`)
         if (!(name in simulated[owner])) {
-          return "is missing"
+          return "is left out"
         }
         if (isPrimitive || treatment === undefined) {
           return isPrimitive ? undefined : "is not listed"
         }
         const value = simulated[owner][name]
+        if (value === undefined || treatment === "missing") {
+          return value === undefined && treatment === "missing" ? undefined : `is not ${treatment}`
+        }
         // Vitest replaces `process.emit`, which hides the inherited method.
         const isPassed = value === real[owner][name] || value === Reflect.get(EventEmitter.prototype, name)
         const holds =
