@@ -31,10 +31,11 @@ export const read = Effect.fnUntraced(function* (
   const record = yield* readRecord(path)
   return {
     ...folder,
-    record: record && {
-      ...record,
-      starts: [...record.starts.slice(0, -1), { id: record.starts.at(-1)!.id, progress }]
-    },
+    // An operator may have removed a damaged list. The record then has the last progress that was reported.
+    record:
+      record && list
+        ? { ...record, starts: [...record.starts.slice(0, -1), { id: record.starts.at(-1)!.id, progress }] }
+        : record,
     journals: kind && { kind, progress, hasWrites: all.some(({ hasWrites }) => hasWrites) }
   }
 })

@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from "node:fs"
+import { mkdirSync, rmSync, writeFileSync } from "node:fs"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
@@ -14,27 +14,49 @@ const [demo, n0] = [NatsCluster.ClusterName.make("demo"), NodeId.make("n0")]
 
 const journals = [{ name: "values", kind: "local", hasWrites: true, isOpenedAtStart: true, isNew: false }] as const
 
+/** A single node that has reported a write. `advance` reports another one. */
+const running = Effect.gen(function* () {
+  const [fileSystem, root] = [yield* FileSystem.FileSystem, yield* temporaryDirectory]
+  const [address, folder] = [NatsServer.addressOf((yield* NatsServer.NatsServer).url), `${root}/n0`]
+  yield* NatsCluster.join(demo, { challenge: "3a", strategy: "single", build: "any", size: 1 })
+  mkdirSync(folder)
+  writeFileSync(`${folder}/values.log`, "")
+  yield* JournalList.write(folder, { progress: 1, journals })
+  const guard = yield* FolderGuard.make(demo, [n0], root, address)
+  const report = yield* guard.begin({ node: n0, isHeld: () => true } as Lease)
+  const advance = JournalList.write(folder, { progress: 2, journals }).pipe(
+    Effect.andThen(report),
+    Effect.provideService(FileSystem.FileSystem, fileSystem),
+    Effect.orDie
+  )
+  return { advance, fileSystem, folder, guard }
+})
+
+const services = Layer.merge(NatsServer.layerConnected, NodeServices.layer)
+
 describe.skipIf(!NatsServer.isInstalled)("the guard of a folder", () => {
   it.live("admits a successor although the running node reports progress while its folder is read", () =>
     Effect.gen(function* () {
-      const [fileSystem, root] = [yield* FileSystem.FileSystem, yield* temporaryDirectory]
-      const address = NatsServer.addressOf((yield* NatsServer.NatsServer).url)
-      yield* NatsCluster.join(demo, { challenge: "3a", strategy: "single", build: "any", size: 1 })
-      mkdirSync(`${root}/n0`)
-      writeFileSync(`${root}/n0/values.log`, "")
-      yield* JournalList.write(`${root}/n0`, { progress: 1, journals })
-      const guard = yield* FolderGuard.make(demo, [n0], root, address)
-      const report = yield* guard.begin({ node: n0, isHeld: () => true } as Lease)
-
-      const advance = JournalList.write(`${root}/n0`, { progress: 2, journals }).pipe(
-        Effect.andThen(report),
-        Effect.provideService(FileSystem.FileSystem, fileSystem)
-      )
+      const { advance, fileSystem, guard } = yield* running
       const admitted = yield* Effect.provideService(guard.admit(n0), FileSystem.FileSystem, {
         ...fileSystem,
-        readFileString: (path) => Effect.tap(fileSystem.readFileString(path), () => Effect.orDie(advance))
+        readFileString: (path) => Effect.tap(fileSystem.readFileString(path), () => advance)
       })
       assert.deepInclude(admitted, { _tag: "Start", isKnown: true })
-    }).pipe(Effect.scoped, Effect.provide(Layer.merge(NatsServer.layerConnected, NodeServices.layer)))
+    }).pipe(Effect.scoped, Effect.provide(services))
+  )
+
+  it.live("admits the newest folder, and no older one, once its damaged journals.json has been removed", () =>
+    Effect.gen(function* () {
+      const { advance, fileSystem, folder, guard } = yield* running
+      const older = yield* fileSystem.readFileString(`${folder}/node.json`)
+      yield* advance
+      writeFileSync(`${folder}/journals.json`, "{")
+      assert.include((yield* Effect.flip(guard.admit(n0))).message, "remove that file")
+      rmSync(`${folder}/journals.json`)
+      assert.deepInclude(yield* guard.admit(n0), { _tag: "Start", isKnown: true })
+      writeFileSync(`${folder}/node.json`, older)
+      assert.deepInclude(yield* guard.admit(n0), { _tag: "Refuse" })
+    }).pipe(Effect.scoped, Effect.provide(services))
   )
 })
