@@ -2,9 +2,10 @@
  * The stdin and stdout of this process.
  *
  * Most requests arrive alone, and their reply is ready at once. Waking a fiber that reads and a fiber that writes would
- * double their cost. So input is handled in the listener of stdin, and its replies are written before that listener
- * returns. The fibers take over only when something has to wait.
+ * be a third of their cost. So input is handled in the listener of stdin, and its replies are written before that
+ * listener returns. The fibers take over only when something has to wait.
  */
+import { finished } from "node:stream"
 import * as NodeSink from "@effect/platform-node/NodeSink"
 import { Cause, Effect, Queue, type Scope, Stream } from "effect"
 import { type Pipes, type Shortcut, writeSize } from "../transport/Pipes.ts"
@@ -36,8 +37,7 @@ const read = Effect.fnUntraced(function* <R>(onText: (text: string) => Effect.Ef
       Queue.offerUnsafe(remaining, rest)
     }
   }
-  stdin.on("end", () => Queue.endUnsafe(remaining))
-  stdin.on("error", (error) => Queue.failCauseUnsafe(remaining, Cause.fail(error)))
+  finished(stdin, { writable: false }, (error) => Queue.failCauseUnsafe(remaining, Cause.fail(error ?? Cause.Done())))
   stdin.setEncoding("utf8").on("data", onData)
   yield* Effect.addFinalizer(() => Effect.sync(() => stdin.off("data", onData).pause()))
   yield* Stream.runForEach(Stream.fromQueue(remaining), (rest) => Effect.map(rest, () => stdin.resume()))
