@@ -15,9 +15,10 @@ export const loneRequests = Effect.fnUntraced(function* (subject: Subject, reque
 
 const cpuSeconds = Effect.fnUntraced(function* ({ args, command, name }: Subject, request: Request, count: number) {
   const input = yield* Queue.unbounded<string, Cause.Done>()
-  const { stdout } = yield* ChildProcess.make("sh", ["-c", '"$@"; times', "sh", command, ...args], {
-    stdin: Stream.encodeText(Stream.fromQueue(input)),
-    stderr: "ignore"
+  // The shell reports on stderr, because a node may shut down the socket that is its stdout.
+  const script = '"$@" 2> /dev/null; times >&2'
+  const { stderr, stdout } = yield* ChildProcess.make("sh", ["-c", script, "sh", command, ...args], {
+    stdin: Stream.encodeText(Stream.fromQueue(input))
   })
   const output = yield* stdout.pipe(Stream.decodeText(), Stream.splitLines, Stream.toQueue({ capacity: "unbounded" }))
   for (let id = 0; id <= count; id++) {
@@ -29,7 +30,7 @@ const cpuSeconds = Effect.fnUntraced(function* ({ args, command, name }: Subject
     yield* Effect.sleep("1 millis")
   }
   yield* Queue.end(input)
-  return cpuSecondsOf((yield* Queue.collect(output)).join("\n"))
+  return cpuSecondsOf(yield* Stream.mkString(Stream.decodeText(stderr)))
 }, Effect.scoped)
 
 const init = { type: "init", node_id: "n0", node_ids: ["n0"] }
