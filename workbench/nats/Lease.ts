@@ -61,6 +61,8 @@ export const take = Effect.fn("Lease.take")(function* (
   const rolledBack = yield* rollbacks.watch(node)
   return {
     node,
+    /** The random id of this process's claim. */
+    owner,
     isHeld,
     isPredecessorGone,
     observer: rollbacks.observer,
@@ -75,6 +77,12 @@ export const take = Effect.fn("Lease.take")(function* (
 export const isTaken = Effect.fnUntraced(function* (cluster: ClusterName, node: NodeId) {
   const leases = yield* openLeases(cluster)
   return Option.isSome(leases) && Option.isSome(yield* leases.value.read(node))
+})
+
+/** The `owner` of the last lease of a node, which may have ended. */
+export const lastOwner = Effect.fnUntraced(function* (cluster: ClusterName, node: NodeId) {
+  const { owners } = yield* makeClaimant(cluster)
+  return Option.getOrUndefined(yield* owners.read(node))?.value
 })
 
 const release = Effect.fnUntraced(function* ({ leases, owner }: Claimant, node: NodeId) {

@@ -98,7 +98,7 @@ const ofOtherOrigin = (facts: Facts): string => {
       ? [`the data in ${path} began in another cluster than that of the other nodes`, "move its folder away, "]
       : [`${path} is empty, and the other nodes have brought their data from an earlier cluster`, ""]
   return (
-    `${cause}. To restore all nodes from one folder, follow "Backing up and restoring" in docs/raft.md. ` +
+    `${cause}. If a node began empty by mistake, follow "Backing up and restoring" in docs/raft.md. ` +
     `To give ${facts.node} the data of the others, ${step}${marking(facts)}`
   )
 }

@@ -8,13 +8,16 @@ import * as Bucket from "../../nats/Bucket.ts"
 import * as NatsCluster from "../../nats/NatsCluster.ts"
 import type { NodeRecord } from "./NodeRecord.ts"
 
-/** The server's record of a node. All its starts under earlier releases count as one. */
+/** All starts of a node under earlier releases count as one start, which has this id. */
+export const startOf = (clusterId: string, node: string): string => `${clusterId}/${node}`
+
+/** The server's record of a node. */
 export const recordOnServer = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName, node: string) {
   const keys = yield* Bucket.open(NatsCluster.bucket(cluster, "record"), Schema.String)
   const read = (key: string) => Effect.map(keys.read(`${key}/${node}`), (entry) => Option.getOrUndefined(entry)?.value)
   const [place, isReplica, count] = yield* Effect.all([read("folder"), read("replica"), read("starts")])
   const id = yield* NatsCluster.idOf(cluster)
-  const starts = [{ id: `${id}/${node}`, progress: 0 }]
+  const starts = [{ id: startOf(id, node), progress: 0 }]
   const kind = isReplica === "true" ? "replica" : "local"
   const record: NodeRecord | undefined =
     place === undefined ? undefined : { cluster: id, servers: [], origin: null, place, kind, hasWrites: true, starts }

@@ -31,10 +31,15 @@ export const make = Effect.fnUntraced(function* (
     const entry = yield* records.read(`node/${node}`)
     return Option.isSome(entry) ? entry.value.value : (yield* EarlierReleases.recordOnServer(cluster, node)).record
   })
-  const isUpWithData = (peer: NodeId) =>
-    Effect.flatMap(recordOf(peer), (record) =>
-      record?.hasWrites ? Lease.isAnswering(cluster, peer) : Effect.succeed(false)
-    )
+  const isUpWithData = Effect.fnUntraced(function* (peer: NodeId) {
+    const record = yield* recordOf(peer)
+    if (!record?.hasWrites || !(yield* Lease.isAnswering(cluster, peer))) {
+      return false
+    }
+    // The process that answers may be an empty successor of the one that wrote the record.
+    const start = record.starts.at(-1)!.id
+    return start === EarlierReleases.startOf(id, peer) || start === (yield* Lease.lastOwner(cluster, peer))
+  })
 
   /** Decides on a node's start, and changes nothing. */
   const admit = Effect.fnUntraced(function* (node: NodeId) {
@@ -67,7 +72,7 @@ export const make = Effect.fnUntraced(function* (
   )
 
   /** Records a start, and then the node's progress until the scope closes. Returns the effect that reports at once. */
-  const begin = Effect.fnUntraced(function* ({ isHeld, node }: Lease.Lease) {
+  const begin = Effect.fnUntraced(function* ({ isHeld, node, owner }: Lease.Lease) {
     const { facts, isKnown, origin, starts, warning } = yield* claim(node)
     const { journals, path } = facts.folder
     yield* warning === undefined ? Effect.void : Effect.logWarning(warning)
@@ -75,8 +80,7 @@ export const make = Effect.fnUntraced(function* (
     if (journals?.hasWrites && (journals.kind !== "replica" || !isKnown)) {
       yield* ClusterUse.recordFolder(cluster, path)
     }
-    // Not from the seeded `Random`: the id must differ between starts.
-    const start = { id: globalThis.crypto.randomUUID().slice(0, 13), progress: 0 }
+    const start = { id: owner, progress: 0 }
     const fixed = { cluster: id, servers, origin, place: EarlierReleases.placeOf(path) }
 
     const report = Effect.gen(function* () {

@@ -15,7 +15,7 @@ export const NodeRecord = Schema.Struct({
   place: Schema.String,
   kind: Kind,
   hasWrites: Schema.Boolean,
-  /** The starts that led to this folder, the oldest first: a random id, and the journals' progress in that start. */
+  /** The starts that led to this folder, the oldest first: the id of each lease, and the journals' last progress. */
   starts: Schema.Array(Schema.Struct({ id: Schema.String, progress: Schema.Natural })).check(Schema.isMinLength(1))
 })
 export interface NodeRecord extends Schema.Schema.Type<typeof NodeRecord> {}

@@ -5,7 +5,7 @@ import { Effect, FileSystem, Layer } from "effect"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as JournalList from "../../../../src/services/storage/JournalList.ts"
 import * as FolderGuard from "../../../cli/member/FolderGuard.ts"
-import type { Lease } from "../../../nats/Lease.ts"
+import * as Lease from "../../../nats/Lease.ts"
 import * as NatsCluster from "../../../nats/NatsCluster.ts"
 import * as NatsServer from "../../../testbed/NatsServer.ts"
 import { temporaryDirectory } from "../../support/cli/Printed.ts"
@@ -23,7 +23,7 @@ const running = Effect.gen(function* () {
   writeFileSync(`${folder}/values.log`, "")
   yield* JournalList.write(folder, { progress: 1, journals })
   const guard = yield* FolderGuard.make(demo, [n0], root, address)
-  const report = yield* guard.begin({ node: n0, isHeld: () => true } as Lease)
+  const report = yield* guard.begin({ node: n0, owner: "first", isHeld: () => true } as Lease.Lease)
   const advance = JournalList.write(folder, { progress: 2, journals }).pipe(
     Effect.andThen(report),
     Effect.provideService(FileSystem.FileSystem, fileSystem),
@@ -43,6 +43,25 @@ describe.skipIf(!NatsServer.isInstalled)("the guard of a folder", () => {
         readFileString: (path) => Effect.tap(fileSystem.readFileString(path), () => advance)
       })
       assert.deepInclude(admitted, { _tag: "Start", isKnown: true })
+    }).pipe(Effect.scoped, Effect.provide(services))
+  )
+
+  it.live("lets a replica wait while its peer's name belongs to a process that has not shown its data", () =>
+    Effect.gen(function* () {
+      const [full, empty, n1] = [yield* temporaryDirectory, yield* temporaryDirectory, NodeId.make("n1")]
+      const address = NatsServer.addressOf((yield* NatsServer.NatsServer).url)
+      const { nodes } = yield* NatsCluster.join(demo, { challenge: "3b", strategy: "any", build: "any", size: 2 })
+      const guardOf = (directory: string) => FolderGuard.make(demo, nodes, directory, address)
+      const run = Effect.fnUntraced(function* (node: NodeId) {
+        mkdirSync(`${full}/${node}`, { recursive: true })
+        writeFileSync(`${full}/${node}/values.log`, "")
+        yield* JournalList.write(`${full}/${node}`, { progress: 1, journals: [{ ...journals[0], kind: "replica" }] })
+        yield* (yield* guardOf(full)).begin(yield* Lease.take(demo, nodes, node))
+        return (yield* (yield* guardOf(empty)).admit(n0))._tag
+      }, Effect.scoped)
+      assert.deepStrictEqual([yield* run(n0), yield* run(n1)], ["Wait", "Start"])
+      yield* Lease.take(demo, nodes, n1)
+      assert.strictEqual((yield* (yield* guardOf(empty)).admit(n0))._tag, "Wait")
     }).pipe(Effect.scoped, Effect.provide(services))
   )
 
