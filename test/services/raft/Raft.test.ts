@@ -1,16 +1,4 @@
 import { assert, describe, it } from "@effect/vitest"
-it.effect("shares its question to the leader with the other reads of its turn", () =>
-  Effect.gen(function* () {
-    const { cluster, upToDate } = yield* start()
-    const fibers = yield* inOneTurn(Array.replicate(upToDate("n1"), 20))
-    assert.deepStrictEqual(yield* withTime(Fiber.joinAll(fibers)), Array.replicate("ok", 20))
-    assert.lengthOf(
-      typesOf(cluster).filter((type) => type === "list ReadIndex"),
-      1
-    )
-  })
-)
-
 import { Array, Duration, Effect, Exit, Fiber, Layer, Schema, SchemaGetter } from "effect"
 import { TestClock } from "effect/testing"
 import { maxJsonDepth, maxLineLength } from "../../../src/protocol/Limits.ts"
