@@ -108,8 +108,8 @@ const warningOf = (facts: Facts): string | undefined => {
   const { cluster, folder, node, recorded } = facts
   if (recorded !== undefined) {
     const advice = folder.journals ? "If that folder was a mistake, stay with this one. Otherwise" : "To restore them,"
-    const loss = `writes that only ${node} had stored are missing`
-    return `${node} starts without the data that it had in ${recorded.place}: ${loss}. ${advice} ${wayBack(facts)}`
+    const loss = `${node} starts without the data that it had in ${recorded.place}: writes that only ${node} had stored are missing`
+    return folder.isMarked ? loss : `${loss}. ${advice} ${wayBack(facts)}`
   }
   return folder.record === undefined || folder.record.cluster === cluster.id
     ? undefined

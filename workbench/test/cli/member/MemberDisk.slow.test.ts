@@ -63,7 +63,9 @@ describe.skipIf(!NatsServer.isInstalled).each(owners)("$name", ({ line, read, wr
       assert.include((yield* run(inFolder("data"))).stderr, "lacks the data")
 
       mkdirSync(`${root}/new/n0/replaced`, { recursive: true })
-      yield* (yield* start(inFolder("new"), "n0")).stop
+      const replaced = yield* (yield* start(inFolder("new"), "n0")).stop
+      assert.include(replaced.stderr, "starts without the data")
+      assert.notInclude(replaced.stderr, "To restore them")
       assert.notInclude(everything(`${root}/new`), "n0/replaced")
       assert.strictEqual(statSync(`${root}/new/n0`).mode & 0o777, 0o700)
     })
