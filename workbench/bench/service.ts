@@ -43,10 +43,13 @@ export const service = Command.make(
     const chosen = Object.entries(loads).filter(([name]) => only.loads.length === 0 || only.loads.includes(name))
 
     const report = Effect.fnUntraced(function* (name: string, load: Load, clusters: ReadonlyArray<Clusters.Cluster>) {
-      const round = (length: number) =>
-        Effect.forEach(clusters, (cluster) => measure(cluster, load, Duration.seconds(length)))
-      yield* round(2 * seconds)
-      const speeds = yield* Effect.replicateEffect(round(seconds), rounds)
+      const round = (length: number, order: typeof clusters) =>
+        Effect.forEach(order, (cluster) => measure(cluster, load, Duration.seconds(length)))
+      yield* round(2 * seconds, clusters)
+      // Every other round runs backwards, so no cluster always follows the same one.
+      const speeds = yield* Effect.forEach(Array.range(1, rounds), (number) =>
+        number % 2 === 0 ? round(seconds, clusters) : Effect.map(round(seconds, clusters.toReversed()), Array.reverse)
+      )
       for (const [at, { checkout, name: subject }] of subjects.entries()) {
         const median = (figure: keyof Speed, digits: number) => {
           const values = speeds.flatMap((ofRound) => ofRound[at]![figure] ?? [])
