@@ -26,14 +26,18 @@ export const sendQueued = (server: Server): void => {
     return
   }
   const proposals: Array<RaftMessage.Proposal> = []
+  let { journal } = server
   for (const number of outgoing.queued) {
     if (isWindowFull(server)) {
       break
     }
     const next = pending.get(number)
-    // A leader's own command stays in the queue until it fits, so its client learns that it was never applied.
-    if (leader === settings.self && next !== undefined && !LogCapacity.fits(server.journal, next.command)) {
-      break
+    if (leader === settings.self && next !== undefined) {
+      // A leader's own command stays in the queue until it fits, so its client learns that it was never applied.
+      if (!LogCapacity.fits(journal, next.command)) {
+        break
+      }
+      journal = LogCapacity.including(journal, entryOf(server, next))
     }
     outgoing.queued.delete(number)
     if (next !== undefined) {
@@ -110,7 +114,7 @@ const maxCheapCharacters: number = 2_048
  * uncommitted commands, or has no room in its journal. The proposing node then sends them again.
  */
 export const onPropose = (server: Server, proposals: ReadonlyArray<RaftMessage.Proposal>): void => {
-  const { log, role, sessions, settings, term } = server
+  const { log, role, sessions, settings } = server
   if (role._tag !== "Leader") {
     return
   }
@@ -124,16 +128,22 @@ export const onPropose = (server: Server, proposals: ReadonlyArray<RaftMessage.P
     if (role.unapplied.size >= settings.maxUncommitted) {
       settings.limits.reached("raftUncommitted")
     } else if (LogCapacity.fits(server.journal, command)) {
-      const entry = { term, command, request }
+      const entry = entryOf(server, proposal)
       role.unapplied.set(name, proposal)
       entries.push(entry)
-      server.journal = { ...server.journal, used: server.journal.used + LogCapacity.heapBytesOf(entry) }
+      server.journal = LogCapacity.including(server.journal, entry)
     }
   }
   if (entries.length > 0) {
     storeEntries(server, RaftLog.lastIndex(log) + 1, entries)
   }
 }
+
+const entryOf = ({ term }: Server, { command, request }: RaftMessage.Proposal): RaftLog.Entry => ({
+  term,
+  command,
+  request
+})
 
 /**
  * Tells a node which of its commands the log lacks. The answer frees that node's window, so the leader does not answer

@@ -105,6 +105,9 @@ export const unbounded: Usage = { capacity: Infinity, used: 0, kept: 0, share: I
 /** Whether a journal has room for this JSON. */
 export const fits = ({ capacity, used }: Usage, json: unknown): boolean => used + heapBytesOf(json) <= capacity
 
+/** The usage of a journal once it also has this JSON. */
+export const including = (usage: Usage, json: unknown): Usage => ({ ...usage, used: usage.used + heapBytesOf(json) })
+
 /**
  * Whether a journal needs a checkpoint in order to keep its room. It must have grown by a part of its share, so a
  * state that is too large is not written again for every record. That part is smaller once the reserve is in use.
