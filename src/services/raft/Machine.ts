@@ -37,8 +37,9 @@ export interface Definition<State, Event, Action> {
 }
 
 export interface Options<Event> {
-  /** The maximum number of events in the queue, and in a batch. */
+  /** The maximum number of events in the queue. */
   readonly capacity: number
+  /** The maximum number of events in a batch. */
   readonly maxBatch: number
   /** Whether an offered event gains nothing from a batch, and so wakes an idle machine at once. */
   readonly isUrgent: (event: Event) => boolean

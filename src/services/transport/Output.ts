@@ -35,6 +35,7 @@ export interface Output {
   offer(message: Message): Effect.Effect<void>
   /** Queues a message without waiting. Returns false if it cannot be encoded. */
   offerUnsafe(message: Message): boolean
+  /** Whether `awaitRoom` would complete at once. */
   hasRoom(): boolean
   readonly awaitRoom: Effect.Effect<void>
   /** Whether so much output waits that the node must stop handling input it has read. False once stdout is closed. */
