@@ -14,6 +14,7 @@ import type * as RaftMessage from "./RaftMessage.ts"
 import * as Rounds from "./Rounds.ts"
 import {
   budgetOf,
+  budgetOfBurst,
   emit,
   followLeader,
   type Leader,
@@ -51,7 +52,9 @@ const sendEntries = (server: Server, leader: Leader, peer: NodeId, progress: Pro
   const { flow, next } = progress
   const maySend =
     (flow._tag === "Probe" && !flow.isSent) || (flow._tag === "Replicate" && !isFarAhead(server, progress))
-  const entries = maySend ? MessageBudget.firstPart(RaftLog.from(log, next, settings.maxItems), budgetOf(server)) : []
+  // The entries that the leader has not begun to sync are new.
+  const budget = next > leader.syncing ? budgetOfBurst(server) : budgetOf(server)
+  const entries = maySend ? MessageBudget.firstPart(RaftLog.from(log, next, settings.maxItems), budget) : []
   if (entries.length === 0 && progress.sentRound === leader.round) {
     return false
   }

@@ -14,7 +14,7 @@ import * as LogCapacity from "../storage/LogCapacity.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type * as RaftMessage from "./RaftMessage.ts"
 import * as Rounds from "./Rounds.ts"
-import { budgetOf, type PendingCommand, send, type Server, storeEntries } from "./ServerState.ts"
+import { budgetOfBurst, type PendingCommand, send, type Server, storeEntries } from "./ServerState.ts"
 import * as Sessions from "./Sessions.ts"
 
 // The side of the node that a client has asked
@@ -51,7 +51,7 @@ export const sendQueued = (server: Server): void => {
   if (leader === settings.self) {
     return onPropose(server, proposals)
   }
-  for (const commands of MessageBudget.partsOf(proposals, budgetOf(server))) {
+  for (const commands of MessageBudget.partsOf(proposals, budgetOfBurst(server))) {
     Rounds.announceIfLong(server, leader, commands)
     send(server, leader, { _tag: "Propose", commands })
   }

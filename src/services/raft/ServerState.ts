@@ -182,6 +182,13 @@ export const make = (settings: Settings, persistent: Persistent, incarnation: In
 export const budgetOf = ({ settings: { limits, maxItems } }: Server): MessageBudget.MessageBudget =>
   MessageBudget.shortened(MessageBudget.of(limits, "raftItems", maxItems), limits.raftWindowCharacters / 8)
 
+/**
+ * The budget of a message with new commands. A peer hears nothing while a message crosses its link, so on a slow link a
+ * burst in one message would cause an election.
+ */
+export const budgetOfBurst = (server: Server): MessageBudget.MessageBudget =>
+  MessageBudget.shortened(budgetOf(server), 4_096)
+
 // Actions
 
 export const emit = ({ actions }: Server, action: Action): void => {

@@ -1,4 +1,4 @@
-/** Raft with long values, on links that carry a megabyte a second and lose nothing. */
+/** Raft with long values, on links that lose nothing, and carry a megabyte a second unless a test says otherwise. */
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Layer, Logger, Queue } from "effect"
 import { TestClock } from "effect/testing"
@@ -26,14 +26,18 @@ const slowNode = Effect.gen(function* () {
 const isAboutDisk = (message: unknown) => String(message).startsWith("Raft runs without a disk")
 
 /** Three nodes of `lin-kv`, led by n0. One of them is slow, or each link is slow. */
-const start = Effect.fnUntraced(function* (slow: "n0" | "n1" | "each link", limits: Partial<Sizes> = {}) {
+const start = Effect.fnUntraced(function* (
+  slow: "n0" | "n1" | "each link",
+  limits: Partial<Sizes> = {},
+  speed = 1_000_000
+) {
   const layer = linKv.layer({ hasLeases: false })
   const logged: Array<unknown> = []
   const cluster = yield* TestCluster.start(
     (id) => (id === slow ? Layer.provide(layer, Layer.effect(Node, slowNode)) : layer),
     {
       nodes: 3,
-      ...(slow === "each link" && { speed: 1_000_000 }),
+      ...(slow === "each link" && { speed }),
       settings: Layer.merge(
         Layer.succeed(NodeLimits, makeLimits(limits)),
         Logger.layer([Logger.make(({ message }) => void (isAboutDisk(message) || logged.push(message)))])
@@ -113,6 +117,22 @@ describe("a leader on a slow link", () => {
       yield* withTime(Effect.forEach(Array.range(1, 16), (key) => write("n0", key, 100_000)))
       yield* cluster.heal
       assert.strictEqual((yield* cluster.ask("n2", { type: "read", key: 16 })).type, "read_ok")
+      assert.deepStrictEqual(logged, [["leads in term 1"]])
+    })
+  )
+})
+
+describe("a burst that takes longer than an election timeout to cross a link", () => {
+  it.effect.each([
+    { id: "n0", speed: 50_000, length: 900 },
+    { id: "n1", speed: 50_000, length: 900 },
+    { id: "n0", speed: 12_000, length: 100 }
+  ])("succeeds at $id with $speed characters a second, and the leader keeps its role", ({ id, length, speed }) =>
+    Effect.gen(function* () {
+      const { logged, write } = yield* start("each link", {}, speed)
+      yield* withTime(Effect.sleep("1 second"))
+      const writes = Effect.forEach(Array.range(1, 64), (key) => write(id, key, length), { concurrency: "unbounded" })
+      assert.deepStrictEqual(yield* withTime(writes), Array.replicate("write_ok", 64))
       assert.deepStrictEqual(logged, [["leads in term 1"]])
     })
   )
