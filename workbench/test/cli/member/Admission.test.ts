@@ -20,6 +20,16 @@ const sentences: Record<string, string> = {
   "another origin": "Raft never mixes two origins"
 }
 
+const withFacts = (change: (facts: Facts) => Partial<Facts>): Partial<Design> => ({
+  admit: (facts) => admit({ ...facts, ...change(facts) })
+})
+
+const withStarts = (change: (start: NodeRecord["starts"][number]) => typeof start) =>
+  withFacts(({ folder, recorded }) => ({
+    recorded: recorded && { ...recorded, starts: recorded.starts.map(change) },
+    folder: { ...folder, record: folder.record && { ...folder.record, starts: folder.record.starts.map(change) } }
+  }))
+
 describe("every sequence of six slips", () => {
   const manual = readFileSync(`${import.meta.dirname}/../../../docs/clusters.md`, "utf8").replaceAll(/\s+/g, " ")
 
@@ -35,14 +45,6 @@ describe("every sequence of six slips", () => {
     }
   )
 
-  const withFacts = (change: (facts: Facts) => Partial<Facts>): Partial<Design> => ({
-    admit: (facts) => admit({ ...facts, ...change(facts) })
-  })
-  const withStarts = (change: (start: NodeRecord["starts"][number]) => typeof start) =>
-    withFacts(({ folder, recorded }) => ({
-      recorded: recorded && { ...recorded, starts: recorded.starts.map(change) },
-      folder: { ...folder, record: folder.record && { ...folder.record, starts: folder.record.starts.map(change) } }
-    }))
   const [losing, lockingOut] = ["a node starts without acknowledged data", "the newest folder cannot start"]
 
   it.each([
