@@ -1,5 +1,5 @@
 /** `npm run bench -- service`: the requests of real clusters with synced disks, over HTTP, beside those of etcd. */
-import { Array, Console, Duration, Effect, Option } from "effect"
+import { Array, Console, Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 import * as Clusters from "./service/Clusters.ts"
 import { type Load, measure, type Speed } from "./service/measure.ts"
@@ -43,12 +43,13 @@ export const service = Command.make(
     const chosen = Object.entries(loads).filter(([name]) => only.loads.length === 0 || only.loads.includes(name))
 
     const report = Effect.fnUntraced(function* (name: string, load: Load, clusters: ReadonlyArray<Clusters.Cluster>) {
-      const round = (length: number, order: typeof clusters) =>
-        Effect.forEach(order, (cluster) => measure(cluster, load, Duration.seconds(length)))
-      yield* round(2 * seconds, clusters)
+      // V8 optimises a function after a number of calls. A warm-up of equal time would leave some clusters colder.
+      const requests = load.concurrency === 1 ? 1_500 : 5_000
+      yield* Effect.forEach(clusters, (cluster) => measure(cluster, load, { requests }))
+      const round = (order: typeof clusters) => Effect.forEach(order, (cluster) => measure(cluster, load, { seconds }))
       // Every other round runs backwards, so no cluster always follows the same one.
       const speeds = yield* Effect.forEach(Array.range(1, rounds), (number) =>
-        number % 2 === 0 ? round(seconds, clusters) : Effect.map(round(seconds, clusters.toReversed()), Array.reverse)
+        number % 2 === 0 ? round(clusters) : Effect.map(round(clusters.toReversed()), Array.reverse)
       )
       for (const [at, { checkout, name: subject }] of subjects.entries()) {
         const median = (figure: keyof Speed, digits: number) => {

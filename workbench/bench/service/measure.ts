@@ -1,6 +1,6 @@
 /** Applies a load to a cluster, with a client that takes as little as possible of the cores that they share. */
 import Undici from "@effect/platform-node/Undici"
-import { Array, Duration, Effect, FileSystem } from "effect"
+import { Array, Effect, FileSystem } from "effect"
 import { summary } from "../Summary.ts"
 import type { Cluster } from "./Clusters.ts"
 
@@ -22,10 +22,13 @@ export interface Speed {
   readonly cpuMicros: number
 }
 
+/** When a load ends: after a number of requests, or after a time. */
+export type End = { readonly requests: number } | { readonly seconds: number }
+
 const keys = 1_000
 
 /** Dies if a request fails. Reads need no earlier load, because each client first writes the key that it reads. */
-export const measure = Effect.fnUntraced(function* (cluster: Cluster, load: Load, duration: Duration.Duration) {
+export const measure = Effect.fnUntraced(function* (cluster: Cluster, load: Load, end: End) {
   const url = yield* cluster.urlOf(load.at)
   const pool = yield* Effect.acquireRelease(
     Effect.sync(() => new Undici.Pool(url, { connections: load.concurrency })),
@@ -49,10 +52,12 @@ export const measure = Effect.fnUntraced(function* (cluster: Cluster, load: Load
   const latencies: Array<number> = []
   const start = performance.now()
   let sent = 0
+  const goesOn = (now: number) => ("requests" in end ? sent < end.requests : now - start < 1000 * end.seconds)
   yield* inEachClient(async (client) => {
-    for (let now = start; now - start < Duration.toMillis(duration); now = performance.now()) {
+    for (let now = start; goesOn(now); now = performance.now()) {
+      const number = sent++
       // oxlint-disable-next-line no-await-in-loop -- A client has one request at a time.
-      await post(load.kind, load.kind === "read" ? client : sent++ % keys)
+      await post(load.kind, load.kind === "read" ? client : number % keys)
       latencies.push(performance.now() - now)
     }
   })
