@@ -63,8 +63,8 @@ const licences = Licences.make()
 const target = { target: "node26" } as const
 
 /**
- * The files of a node, apart from one for Raft and one for each challenge's folder. Every further file would slow down a
- * start, so all code that is not specific to those stays in the first.
+ * The files of a node, apart from one for Raft and one for each import of `load.ts`. Every further file would slow down
+ * a start, so all code that is not specific to those stays in the first.
  */
 const groups = [
   { name: "startNode", test: (id: string) => !ofChallenge.test(id) && !ofRaft.test(id) && !ofReplication.test(id) },

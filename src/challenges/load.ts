@@ -1,6 +1,16 @@
 /** Loads one challenge for a node. Importing `registry.ts` would build the schemas of all challenges at every start. */
-import type { Challenge } from "./Challenge.ts"
-import { withClosedStrategies } from "./withClosedStrategies.ts"
+import { type Challenge, findStrategy, type Strategy } from "./Challenge.ts"
+import { closedLayer, withClosedStrategies } from "./withClosedStrategies.ts"
+
+/** Loads the layer of a challenge's strategy, or of its default. Undefined if there is no such strategy. */
+export const loadLayer = async (id: string, name?: string): Promise<Strategy["layer"] | undefined> => {
+  const layer = await defaults.find(([ids, own]) => ids.includes(id) && (name ?? own) === own)?.[2]()
+  if (layer !== undefined) {
+    return closedLayer(layer)
+  }
+  const challenge = await load(id)
+  return challenge && findStrategy(challenge, name)?.layer
+}
 
 /** Loads the challenge with an id such as `3d`. Undefined if there is none. */
 export const load = async (id: string): Promise<Challenge | undefined> => {
@@ -21,4 +31,13 @@ const folders: ReadonlyArray<Folder> = [
   [["append", "append-available"], () => import("./append/challenge.ts")],
   [["g-set"], () => import("./g-set/challenge.ts")],
   [["lin-kv"], () => import("./lin-kv/challenge.ts")]
+]
+
+type Default = readonly [ids: ReadonlyArray<string>, name: string, load: () => Promise<Strategy["layer"]>]
+
+/** The default strategies that are loaded alone, because the others of their folder need Raft or replication. */
+const defaults: ReadonlyArray<Default> = [
+  [["4"], "per-node", async () => (await import("./4-counter/perNode.ts")).layer("grow-only")],
+  [["5b"], "sharded", async () => (await import("./5-log/sharded.ts")).layer],
+  [["6b", "6c"], "replicated", async () => (await import("./6-transactions/replicated.ts")).layer]
 ]

@@ -24,6 +24,6 @@ const closed = ({ layer, parameter, ...strategy }: Strategy): Strategy => ({
 })
 
 /** Strategies that share a layer must still share one, because that is how `compare` knows that they are the same. */
-const closedLayer = Function.memoize((layer: Strategy["layer"]) =>
+export const closedLayer = Function.memoize((layer: Strategy["layer"]) =>
   Layer.provide(layer, Layer.succeed(Peers.AreOnlySenders, true))
 )

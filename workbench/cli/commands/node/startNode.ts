@@ -3,8 +3,7 @@
  * program: chunks that it shared with other commands would also have code that only those need.
  */
 import { Effect } from "effect"
-import { findStrategy } from "../../../../src/challenges/Challenge.ts"
-import { load } from "../../../../src/challenges/load.ts"
+import { loadLayer } from "../../../../src/challenges/load.ts"
 import * as NodeProcess from "../../../../src/services/node/NodeProcess.ts"
 import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
@@ -15,12 +14,11 @@ export const startNode = async (node: {
   readonly challenge: string
   readonly strategy: string | undefined
 }): Promise<boolean> => {
-  const challenge = await load(node.challenge)
-  const strategy = challenge && findStrategy(challenge, node.strategy)
-  if (strategy === undefined) {
+  const layer = await loadLayer(node.challenge, node.strategy)
+  if (layer === undefined) {
     return false
   }
-  runMain(runNode(strategy.layer))
+  runMain(runNode(layer))
   return true
 }
 

@@ -25,4 +25,10 @@ describe("the bundle that a node loads", () => {
     const found = (folder) => Object.keys(texts).filter((name) => codeOf(folder).includes(texts[name]))
     assert.deepStrictEqual(["1-echo", "4-counter", "5-log"].map(found), [[], ["counter"], ["raft", "log"]])
   })
+
+  it("has no Raft for the defaults of 4, 5b and 6c, and replication only for that of 6c", () => {
+    const large = ["glomers-node-Raft.mjs", "glomers-node-replication.mjs"]
+    const found = (name) => large.filter((file) => withImports(`glomers-node-${name}.mjs`).includes(file))
+    assert.deepStrictEqual(["perNode", "sharded", "replicated"].map(found), [[], [], ["glomers-node-replication.mjs"]])
+  })
 })
