@@ -30,9 +30,10 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers |
       snapshot: (all) => Lists.toEntries(all, budget),
       restore: Lists.fromEntries
     })
+    const draw = yield* AbortRate.makeDraw
     return {
       txn: Effect.fnUntraced(function* ({ txn }) {
-        const ending = yield* AbortRate.draw(txn)
+        const ending = yield* draw(txn)
         // Only a transaction that appends and commits is submitted to Raft's log.
         const outcome =
           ending === "abort" || txn.every(([f]) => f === "r")

@@ -25,6 +25,7 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage>
       item: Schema.Array(ListOperation),
       apply: (lists, appends) => appends.reduce(Lists.apply, lists)
     })
+    const draw = yield* AbortRate.makeDraw
 
     return {
       txn: Effect.fnUntraced(function* ({ txn }) {
@@ -33,7 +34,7 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage>
         }
         const appends = txn.filter(([f]) => f === "append")
         const item = appends.length > 0 ? Option.some(appends) : Option.none()
-        const ending = yield* AbortRate.draw(txn)
+        const ending = yield* draw(txn)
         return yield* replica.modifyOrFail((lists) => {
           const [outcome] = Lists.execute(lists, txn)
           return Result.map(AbortRate.finish(outcome, ending), (completed) => [{ txn: completed }, item])

@@ -16,11 +16,13 @@ export const withAborts = (node: NodeProgram.NodeLayer, rate: number): NodeProgr
 export type Ending = "commit" | "abort"
 
 /** Decides at random whether a transaction commits or aborts. A read-only transaction always commits. */
-export const draw = Effect.fnUntraced(function* (
-  txn: ReadonlyArray<readonly [f: string, ...unknown[]]>
-): Effect.fn.Return<Ending> {
+export type Draw = (txn: ReadonlyArray<readonly [f: string, ...unknown[]]>) => Effect.Effect<Ending>
+
+/** Makes the {@link Draw} for this node's rate. */
+export const makeDraw: Effect.Effect<Draw> = Effect.gen(function* () {
   const rate = yield* AbortRate
-  return rate > 0 && txn.some(([f]) => f !== "r") && (yield* Random.next) < rate ? "abort" : "commit"
+  const atRandom = Effect.map(Random.next, (chance): Ending => (chance < rate ? "abort" : "commit"))
+  return (txn) => (rate > 0 && txn.some(([f]) => f !== "r") ? atRandom : Effect.succeed("commit"))
 })
 
 /** Returns the outcome of a transaction, or the definite error `TxnConflict` if its ending is to abort. */

@@ -61,8 +61,9 @@ export const handler = Effect.fnUntraced(function* <Txn extends Transaction, Com
     run: (batch: ReadonlyArray<Submitted<Txn>>) =>
       inHalves(batch, (txns) => inTime(Effect.retry(attempt(txns), rerunBatch)))
   })
+  const draw = yield* AbortRate.makeDraw
   return Effect.fnUntraced(function* ({ txn }) {
-    const ending = yield* AbortRate.draw(txn)
+    const ending = yield* draw(txn)
     return { txn: yield* Effect.flatMap(batches.submit({ txn, ending }), Effect.fromResult) }
   })
 })

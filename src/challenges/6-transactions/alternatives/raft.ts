@@ -32,9 +32,10 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers |
       snapshot: Registers.toWrites,
       restore: (writes) => Registers.write(Registers.empty, writes)
     })
+    const draw = yield* AbortRate.makeDraw
     return {
       txn: Effect.fnUntraced(function* ({ txn }) {
-        const ending = yield* AbortRate.draw(txn)
+        const ending = yield* draw(txn)
         // Only a transaction that writes and commits is submitted to Raft's log.
         const executed =
           ending === "abort" || txn.every(([f]) => f === "r")
