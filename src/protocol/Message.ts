@@ -40,7 +40,8 @@ const isReserved = Schema.is(Reserved)
 export const bodyOf = (schema: Schema.Top, payload: Payload, reserved: ReservedKeys): Body => {
   const body: Record<string, unknown> = { ...payload }
   for (const key of reservedKeys) {
-    const [field, isSet] = [payload[key], key in reserved]
+    const field = payload[key]
+    const isSet = key in reserved
     if (field !== undefined && (isSet ? field !== reserved[key] : !isMessageId(field)) && hasField(schema, key)) {
       throw lostField(reserved.type, key, field)
     }

@@ -37,7 +37,8 @@ export const answering = (
           refuse(transport, request, error)
         )
       }
-      const [payload, in_reply_to] = [encode(exit.value), request.body.msg_id]
+      const payload = encode(exit.value)
+      const in_reply_to = request.body.msg_id
       const mistake = isEmpty ? ReplyCheck.mistakeIn(exit.value) : undefined
       if (mistake !== undefined) {
         return replyDespite(request, mistake)

@@ -17,11 +17,12 @@ const { writeSync } = process.getBuiltinModule("node:fs")
 export const processPipes: Effect.Effect<Pipes, never, Scope.Scope> = Effect.gen(function* () {
   yield* Effect.addFinalizer(() => Effect.sync(() => process.stdin.destroy()))
   // The sink reports a closed stdout. A line that was accepted before then must not cause an uncaught error.
-  process.stdout.on("error", () => {})
-  const batch = makeBatch()
+  const { stdout } = process
+  stdout.on("error", () => {})
+  const batch = makeBatch(stdout)
   return {
     read: (onText) => read((text) => batch.during(() => onText(text))),
-    stdout: NodeSink.fromWritable({ evaluate: () => process.stdout, onError: (error) => error as Error }),
+    stdout: NodeSink.fromWritable({ evaluate: () => stdout, onError: (error) => error as Error }),
     shortcut: batch
   }
 })
@@ -49,7 +50,7 @@ interface Batch extends Shortcut {
   during<R>(handle: () => Effect.Effect<void, never, R>): Effect.Effect<void, never, R>
 }
 
-const makeBatch = (): Batch => {
+const makeBatch = (stdout: Stdout): Batch => {
   // Mutable, because lines are offered outside of a fiber.
   let lines = ""
   let isFlushDue = false
@@ -59,7 +60,7 @@ const makeBatch = (): Batch => {
     lines = ""
     isFlushDue = false
     if (text !== "") {
-      write(text)
+      write(stdout, text)
     }
   }
 
@@ -69,7 +70,7 @@ const makeBatch = (): Batch => {
       if (lines.length + line.length > writeSize) {
         flushUnsafe()
       }
-      if (line.length > writeSize || isBusy()) {
+      if (line.length > writeSize || isBusy(stdout)) {
         flushUnsafe()
         return false
       }
@@ -93,17 +94,19 @@ const makeBatch = (): Batch => {
   }
 }
 
-const isBusy = (): boolean => process.stdout.writableLength > 0
+type Stdout = typeof process.stdout
+
+const isBusy = (stdout: Stdout): boolean => stdout.writableLength > 0
 
 /** Writes to the descriptor of stdout. Its stream gets only the bytes that do not fit, and reports any error. */
-const write = (text: string): void => {
+const write = (stdout: Stdout, text: string): void => {
   let written = 0
   try {
-    written = isBusy() ? 0 : writeSync(process.stdout.fd, text)
+    written = isBusy(stdout) ? 0 : writeSync(stdout.fd, text)
   } catch {
     // The pipe is full or closed.
   }
   if (written < Buffer.byteLength(text)) {
-    process.stdout.write(Buffer.from(text).subarray(written))
+    stdout.write(Buffer.from(text).subarray(written))
   }
 }
