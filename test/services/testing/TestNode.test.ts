@@ -198,7 +198,7 @@ it.effect("fails with the very exception of a layer that cannot start, so that V
   Effect.gen(function* () {
     const start = TestNode.start(Layer.effectDiscard(Effect.sync(loadSettings)))
     const defect = yield* Effect.catchDefect(start, Effect.succeed)
-    assert.match(Object(defect).stack, /^TypeError: .*\n +at .*loadSettings .*TestNode\.test\.ts:\d+/)
+    assert.match(Object(defect).stack, /^TypeError: .*\n +at .*loadSettings .*TestNode\.test\.ts\S*:\d+/)
   })
 )
 

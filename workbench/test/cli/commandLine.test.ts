@@ -68,7 +68,8 @@ layer(Bundle.layer, { excludeTestServices: true })("the command line", (it) => {
   ])("refuses $args in one line on stderr that names what is wrong, with exit code 2", ({ args, names }) =>
     Effect.gen(function* () {
       const { code, stderr, stdout } = yield* invoke(args)
-      assert.strictEqual(stdout, "")
+      const error = stderr.slice("glomers: ".length, -1)
+      assert.strictEqual(stdout, args.includes("--json") ? `${JSON.stringify({ valid: null, error })}\n` : "")
       assert.match(stderr, /^glomers[^\n]+\n$/)
       assert.include(stderr, names)
       assert.strictEqual(code, 2)

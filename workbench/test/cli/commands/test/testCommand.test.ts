@@ -203,7 +203,8 @@ describeProgram("glomers test", (it) => {
       const bin = `${out}/bad`
       yield* fs.writeFileString(bin, "#!/bin/sh\necho out of milk >&2\nexit 3\n", { mode: 0o755 })
       const { code, stderr, stdout } = yield* invoke(["test", "1", "--bin", bin, "--out", out, "--json"])
-      assert.deepStrictEqual([code, stdout], [2, ""])
+      assert.strictEqual(code, 2)
+      assert.deepInclude(JSON.parse(stdout), { valid: null, log: ["out of milk"] })
       assert.match(
         stderr,
         /^glomers: challenge 1, seed 0: n0 exited with code 3.*\nIts last lines on stderr:\n {2}out of milk\n$/
