@@ -41,8 +41,8 @@ const histories = [
 
 const anomalies = (args: ReadonlyArray<string>) =>
   Effect.map(invoke([...args, "--json"]), ({ stdout }) =>
-    // A history without any such operation is refused.
-    stdout === "" ? [] : JSON.parse(stdout).anomalies.map(({ name }: { readonly name: string }) => name)
+    // A history without any such operation is refused, and has no anomalies.
+    (JSON.parse(stdout).anomalies ?? []).map(({ name }: { readonly name: string }) => name)
   )
 
 layer(NodeServices.layer, { excludeTestServices: true })("the page of all anomalies", (it) => {
