@@ -1,4 +1,8 @@
-/** Loads one challenge for a node. Importing `registry.ts` would build the schemas of all challenges at every start. */
+/**
+ * Loads one challenge for a node. Importing `registry.ts` would build the schemas of all challenges at every start.
+ *
+ * These functions return promises, because a program calls them before its runtime exists, and they only import code.
+ */
 import { type Challenge, findStrategy, type Strategy } from "./Challenge.ts"
 import { closedLayer, withClosedStrategies } from "./withClosedStrategies.ts"
 
