@@ -2,7 +2,7 @@
  * The phases of a node, and the queue of requests that arrive while it starts. The queue keeps the requests in order,
  * is bounded in number and size, and lets no request wait forever.
  */
-import { Chunk, Context, Duration, Effect, FiberSet, Ref, type Scope } from "effect"
+import { type Cause, Chunk, Context, Duration, Effect, FiberSet, Ref, type Scope } from "effect"
 import { estimateLength } from "../../protocol/JsonText.ts"
 import type { Message } from "../../protocol/Message.ts"
 import type { NodeId } from "../../protocol/NodeId.ts"
@@ -50,6 +50,12 @@ export const CleanUpGrace = Context.Reference<Effect.Effect<Duration.Duration>>(
 export const RefusalTime = Context.Reference<Duration.Duration>("glomers/services/node/RefusalTime", {
   defaultValue: () => Duration.zero
 })
+
+/** Gets the cause of a failed start before the node refuses `init`. By default it does nothing. */
+export const OnFailedStart = Context.Reference<(cause: Cause.Cause<unknown>) => Effect.Effect<void>>(
+  "glomers/services/node/OnFailedStart",
+  { defaultValue: () => () => Effect.void }
+)
 
 /** Makes the lifecycle of a node that is not initialised yet. */
 export const make = Effect.fnUntraced(function* (

@@ -43,3 +43,28 @@ it.for([
     assert.deepStrictEqual(notes, ["held", "released", "closed"])
   }
 )
+
+it.for([
+  { failure: "Effect.die(new Error('no port'))", logs: 1 },
+  { failure: "Effect.fail(new Error('no port'))", logs: 1 },
+  { failure: "Effect.fail(Object.assign(new Error('no port'), { [Runtime.errorReported]: false }))", logs: 0 }
+])(
+  "a process whose layer is $failure logs $logs entries about it, all before it refuses init",
+  async ({ failure, logs }) => {
+    const program = `
+    import { Effect, Layer, Runtime } from "effect"
+    import { NodeRuntime } from "./src/index.ts"
+    NodeRuntime.runMain(Layer.effectDiscard(${failure}))`
+    // One pipe for stdout and stderr keeps the order of their lines.
+    const script = 'set -o pipefail; "$0" --input-type module --eval "$1" 2>&1 | cat'
+    const node = spawn("bash", ["-c", script, process.execPath, program])
+    const body = { type: "init", msg_id: 1, node_id: "n0", node_ids: ["n0"] }
+    node.stdin.write(`${JSON.stringify({ src: "c1", dest: "n0", body })}\n`)
+    const [lines, end] = await Promise.all([Array.fromAsync(createInterface(node.stdout)), once(node, "close")])
+    assert.deepStrictEqual(
+      lines.filter((line) => line.includes("no port")).map((line) => (line.startsWith("{") ? "reply" : "log")),
+      [...Array(logs).fill("log"), "reply"]
+    )
+    assert.deepStrictEqual(end, [1, null])
+  }
+)
