@@ -2,6 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { createInterface } from "node:readline"
+import { text } from "node:stream/consumers"
 import { replyTo } from "../../support/services/holding.ts"
 
 const programOf = (kind) => `
@@ -44,6 +45,8 @@ it.for([
   }
 )
 
+const init = '{"src":"c1","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}\n'
+
 it.for([
   { failure: "Effect.die(new Error('no port'))", logs: 1 },
   { failure: "Effect.fail(new Error('no port'))", logs: 1 },
@@ -58,8 +61,7 @@ it.for([
     // One pipe for stdout and stderr keeps the order of their lines.
     const script = 'set -o pipefail; "$0" --input-type module --eval "$1" 2>&1 | cat'
     const node = spawn("bash", ["-c", script, process.execPath, program])
-    const body = { type: "init", msg_id: 1, node_id: "n0", node_ids: ["n0"] }
-    node.stdin.write(`${JSON.stringify({ src: "c1", dest: "n0", body })}\n`)
+    node.stdin.write(init)
     const [lines, end] = await Promise.all([Array.fromAsync(createInterface(node.stdout)), once(node, "close")])
     assert.deepStrictEqual(
       lines.filter((line) => line.includes("no port")).map((line) => (line.startsWith("{") ? "reply" : "log")),
@@ -68,3 +70,16 @@ it.for([
     assert.deepStrictEqual(end, [1, null])
   }
 )
+
+it("a process logs a failed start on stderr, also if it has used Effect's console before", async () => {
+  const program = `
+    import { Console, Effect, Layer } from "effect"
+    import { NodeRuntime } from "./src/index.ts"
+    Effect.runSync(Console.error("booting"))
+    NodeRuntime.runMain(Layer.effectDiscard(Effect.fail(new Error("no port"))))`
+  const node = spawn(process.execPath, ["--input-type", "module", "--eval", program])
+  node.stdin.write(init)
+  const [stdout, stderr] = await Promise.all([text(node.stdout), text(node.stderr)])
+  assert.strictEqual(JSON.parse(stdout).body.text, "Error: no port")
+  assert.match(stderr, /ERROR .*Error: no port/)
+})
