@@ -23,7 +23,10 @@ const forms = [
     open: Effect.fnUntraced(function* (challenge, flags) {
       const { url } = yield* serve(yield* temporaryDirectory)
       const words = Object.entries(flags).map(([name, text]) => `--${name} '${text}'`)
-      return (yield* open(`${url}/new?${new URLSearchParams({ command: [challenge, ...words].join(" ") })}`)).page
+      const { page } = yield* open(`${url}/new?${new URLSearchParams({ command: [challenge, ...words].join(" ") })}`)
+      // The form appears only when the page has the server's answer.
+      yield* Effect.promise(() => page.locator("form.test").waitFor())
+      return page
     }),
     submit: async (page) => {
       await runIt(page)
