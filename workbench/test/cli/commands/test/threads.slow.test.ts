@@ -96,7 +96,9 @@ describeProgram("glomers test --seeds", (it) => {
       yield* (yield* FileSystem.FileSystem).writeFileString(`${out}/spins.mjs`, "for (;;) {}")
       const bin = ["--bin", `${out}/spins.mjs`, "--simulated", "--out", out, "--json"]
       const { code, stderr, stdout } = yield* run(["test", "1", ...bin, "--seeds", "1..400"])
-      assert.deepStrictEqual([code, stdout], [2, ""])
+      const { error, valid } = JSON.parse(stdout)
+      assert.deepStrictEqual([code, valid], [2, null])
+      assert.include(stderr, `: ${error}\n`)
       assert.match(
         stderr,
         /^glomers: .* the usual cause is a loop that polls.*\nNo further seed is tried\. Again: .*\n$/
