@@ -7,12 +7,13 @@ import { ChildProcess } from "effect/process"
 import { RpcClient } from "../../src/client.ts"
 import { Echo } from "../../src/protocol.ts"
 import * as NatsServer from "../testbed/NatsServer.ts"
+import * as Ports from "../testbed/Ports.ts"
 import { summary } from "./Summary.ts"
 import { untilUp } from "./untilUp.ts"
 
 export const client = Command.make("client", {}, () =>
   Effect.gen(function* () {
-    const [[port], { url }] = [yield* NatsServer.freePorts(1), yield* NatsServer.NatsServer]
+    const [[port], { url }] = [yield* Ports.reserve(1), yield* NatsServer.NatsServer]
     const flags = ["--nodes", "1", "--transport", url, "--http", String(port)]
     yield* untilUp(yield* ChildProcess.make(process.execPath, ["dist/glomers.mjs", "node", "1", ...flags]))
     const address = `http://127.0.0.1:${port}`

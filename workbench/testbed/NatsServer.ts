@@ -1,5 +1,5 @@
 /**
- * A real `nats-server` for tests, on a free port of the loopback interface. It keeps its data when it is killed and
+ * A real `nats-server` for tests, on a reserved port of the loopback interface. It keeps its data when it is killed and
  * restarted.
  *
  * ```ts
@@ -9,12 +9,12 @@
  * ```
  */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process"
-import { type AddressInfo, createServer, type Server } from "node:net"
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Array, Context, Duration, Effect, FileSystem, Layer, References, Result, Schedule, Schema } from "effect"
+import { Context, Duration, Effect, FileSystem, Layer, References, Result, Schedule, Schema } from "effect"
 import { ReconnectWait } from "../nats/connect.ts"
 import { Nats } from "../nats/Nats.ts"
 import * as Settings from "../nats/Settings.ts"
+import * as Ports from "./Ports.ts"
 
 /** Debian installs it in a folder that is only in root's `PATH`. */
 export const env = { ...process.env, PATH: `${process.env["PATH"]}:/usr/sbin` }
@@ -47,7 +47,37 @@ export class NatsServer extends Context.Service<
 >()("workbench/testbed/NatsServer") {}
 
 /** Starts a server, with optional further arguments, and kills it when the scope closes. */
-export const layer = (args: ReadonlyArray<string> = []): Layer.Layer<NatsServer> => Layer.orDie(layerOrExited(args))
+export const layer = (args: ReadonlyArray<string> = []): Layer.Layer<NatsServer> =>
+  Layer.effect(
+    NatsServer,
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* Effect.orDie(fileSystem.makeTempDirectoryScoped({ prefix: "glomers-nats-" }))
+      const [reserved] = yield* Ports.reserve(1)
+      let running: Running | undefined
+      const kill = Effect.suspend(() => (running === undefined ? Effect.void : ended(running)))
+      yield* Effect.addFinalizer(() => kill)
+      const { child, port } = (running = yield* start(folder, reserved!, args))
+      return NatsServer.of({
+        url: `nats://127.0.0.1:${port}`,
+        pids: [child.pid!],
+        kill,
+        freeze: Effect.suspend(() => (running === undefined ? Effect.void : freeze(running.child))),
+        backUp: Effect.gen(function* () {
+          yield* kill
+          const backup = `${folder}.backup`
+          yield* fileSystem.copy(folder, backup)
+          return Effect.orDie(
+            Effect.andThen(fileSystem.remove(folder, { recursive: true }), fileSystem.rename(backup, folder))
+          )
+        }).pipe(Effect.orDie),
+        start: start(folder, port, args).pipe(
+          Effect.provideService(FileSystem.FileSystem, fileSystem),
+          Effect.map((started) => void (running = started))
+        )
+      })
+    })
+  ).pipe(Layer.provide(NodeServices.layer))
 
 /** Starts a server, possibly one of several that do not know each other, and kills it when the scope closes. */
 export const make = (args: ReadonlyArray<string> = []) => Effect.map(Layer.build(layer(args)), Context.get(NatsServer))
@@ -64,63 +94,21 @@ export const configured = Effect.fnUntraced(
   Effect.orDie
 )
 
-/** The server ended before it accepted connections, for instance because its port was taken. */
-class Exited extends Schema.TaggedError<Exited>()("Exited", { message: Schema.String }) {}
-
-const layerOrExited = (args: ReadonlyArray<string>): Layer.Layer<NatsServer, Exited> =>
-  Layer.effect(
-    NatsServer,
-    Effect.gen(function* () {
-      const fileSystem = yield* FileSystem.FileSystem
-      const folder = yield* Effect.orDie(fileSystem.makeTempDirectoryScoped({ prefix: "glomers-nats-" }))
-      let running: Running | undefined
-      const kill = Effect.suspend(() => (running === undefined ? Effect.void : ended(running)))
-      yield* Effect.addFinalizer(() => kill)
-      const { child, port } = (running = yield* start(folder, -1, args))
-      return NatsServer.of({
-        url: `nats://127.0.0.1:${port}`,
-        pids: [child.pid!],
-        kill,
-        freeze: Effect.suspend(() => (running === undefined ? Effect.void : freeze(running.child))),
-        backUp: Effect.gen(function* () {
-          yield* kill
-          const backup = `${folder}.backup`
-          yield* fileSystem.copy(folder, backup)
-          return Effect.orDie(
-            Effect.andThen(fileSystem.remove(folder, { recursive: true }), fileSystem.rename(backup, folder))
-          )
-        }).pipe(Effect.orDie),
-        start: start(folder, port, args).pipe(
-          Effect.provideService(FileSystem.FileSystem, fileSystem),
-          Effect.map((started) => void (running = started)),
-          Effect.orDie
-        )
-      })
-    })
-  ).pipe(Layer.provide(NodeServices.layer))
-
 /**
  * A cluster of three servers. `kill` kills the next of them each time, and `start` restarts it. JetStream stores data
- * on all of them only if asked to. They must know each other's ports before they start. Another process can take such a
- * port in the meantime, and the servers then start again on other ports.
+ * on all of them only if asked to.
  */
 export const layerThree = (args: Arguments = []): Layer.Layer<NatsServer> =>
-  Layer.effectContext(Layer.build(layerThreeOrExited(args)).pipe(Effect.retry({ times: 3 }), Effect.orDie))
-
-/** The arguments of all servers, or of the server with an index. */
-type Arguments = ReadonlyArray<string> | ((index: number) => ReadonlyArray<string>)
-
-const layerThreeOrExited = (args: Arguments): Layer.Layer<NatsServer, Exited> =>
   Layer.effect(
     NatsServer,
     Effect.gen(function* () {
-      const routes = (yield* freePorts(3)).map((port) => `nats://127.0.0.1:${port}`)
+      const routes = (yield* Ports.reserve(3)).map((port) => `nats://127.0.0.1:${port}`)
       const servers = yield* Effect.forEach(
         routes,
         (route, index) => {
           const name = ["-n", `s${index}`, "--cluster_name", "three", "--cluster", route, "--routes", routes.join(",")]
           const own = typeof args === "function" ? args(index) : args
-          return Effect.map(Layer.build(layerOrExited([...name, ...own])), Context.get(NatsServer))
+          return make([...name, ...own])
         },
         { concurrency: "unbounded" }
       )
@@ -141,21 +129,8 @@ const layerThreeOrExited = (args: Arguments): Layer.Layer<NatsServer, Exited> =>
     })
   )
 
-/** Free ports of the loopback interface. */
-export const freePorts = Effect.fnUntraced(function* (count: number) {
-  const ports = Effect.forEach(Array.range(1, count), () =>
-    Effect.map(
-      Effect.acquireRelease(
-        Effect.callback<Server>((resume) => {
-          const server: Server = createServer().listen(0, "127.0.0.1", () => resume(Effect.succeed(server)))
-        }),
-        (server) => Effect.callback<void>((resume) => void server.close(() => resume(Effect.void)))
-      ),
-      (server) => (server.address() as AddressInfo).port
-    )
-  )
-  return yield* Effect.scoped(ports)
-})
+/** The arguments of all servers, or of the server with an index. */
+type Arguments = ReadonlyArray<string> | ((index: number) => ReadonlyArray<string>)
 
 /** The address of a valid URL. */
 export const addressOf = (url: string): Settings.Address => Result.getOrThrow(Settings.parse(url))
@@ -200,10 +175,14 @@ const start = Effect.fnUntraced(function* (folder: string, port: number, args: R
   const child = spawn(
     "nats-server",
     ["-a", "127.0.0.1", "-p", String(port), "-js", "-sd", folder, "--ports_file_dir", folder, ...args],
-    { env, stdio: "ignore" }
+    { env, stdio: ["ignore", "ignore", "pipe"] }
   )
-  const exited = Effect.callback<never, Exited>((resume) => {
-    child.once("exit", (code) => resume(new Exited({ message: `${child.spawnargs.join(" ")} exited with ${code}` })))
+  let endOfLog = ""
+  child.stderr.setEncoding("utf8").on("data", (text: string) => (endOfLog = (endOfLog + text).slice(-1000)))
+  const exited = Effect.callback<never>((resume) => {
+    child.once("close", (code) =>
+      resume(Effect.die(new Error(`nats-server ${args.join(" ")} exited with ${code}:\n${endOfLog}`)))
+    )
   })
   // The server writes its port to this file when it accepts connections.
   const ports = yield* fileSystem.readFileString(`${folder}/nats-server_${child.pid}.ports`).pipe(

@@ -3,6 +3,7 @@ import { resolve } from "node:path"
 import { Effect, FileSystem, Schedule, Schema, Stream } from "effect"
 import { ChildProcess } from "effect/process"
 import * as NatsServer from "../../testbed/NatsServer.ts"
+import * as Ports from "../../testbed/Ports.ts"
 
 export const services = ["lin-kv", "lock", "etcd"] as const
 
@@ -29,7 +30,7 @@ export const start = Effect.fnUntraced(function* (subject: Subject, nodes: numbe
 })
 
 const glomers = Effect.fnUntraced(function* ({ checkout, name }: Subject, nodes: number, folder: string) {
-  const [monitor, ...ports] = yield* NatsServer.freePorts(nodes + 1)
+  const [monitor, ...ports] = yield* Ports.reserve(nodes + 1)
   const nats = yield* NatsServer.make(["-m", String(monitor)])
   const logs = ports.map(() => "")
   const pids = yield* Effect.forEach(
@@ -87,7 +88,7 @@ const glomers = Effect.fnUntraced(function* ({ checkout, name }: Subject, nodes:
 
 /** etcd with its defaults, which sync every write and read linearizably, through its JSON gateway. */
 const etcd = Effect.fnUntraced(function* (nodes: number, folder: string) {
-  const free = yield* NatsServer.freePorts(2 * nodes)
+  const free = yield* Ports.reserve(2 * nodes)
   const [ports, peers] = [free.slice(0, nodes), free.slice(nodes).map(local)]
   const members = yield* Effect.forEach(ports, (port, index) => {
     const args = Object.entries({

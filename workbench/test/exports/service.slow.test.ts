@@ -6,6 +6,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
 import * as NatsServer from "../../testbed/NatsServer.ts"
+import * as Ports from "../../testbed/Ports.ts"
 import * as Markdown from "../support/docs/Markdown.ts"
 import * as Packed from "../support/exports/Packed.ts"
 import { copyExamples, install, newProject, versioned } from "../support/exports/Projects.ts"
@@ -59,7 +60,7 @@ describe.skipIf(!NatsServer.isInstalled)("the lock service of the manual", () =>
       assert.include(JSON.stringify(refusal), "'name' does not exist")
 
       // The commands run as they are written, except that they get free ports.
-      const [nats, ...ports] = yield* NatsServer.freePorts(4)
+      const [nats, ...ports] = yield* Ports.reserve(4)
       const PATH = `${dirname(process.execPath)}:${NatsServer.env.PATH}`
       const env = { ...process.env, PATH, NATS_URL: `nats://127.0.0.1:${nats}`, NO_COLOR: "1", FORCE_COLOR: undefined }
       const shell = Effect.fnUntraced(function* (written: string) {

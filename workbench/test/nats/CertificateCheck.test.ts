@@ -8,6 +8,7 @@ import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
 import { ConnectTimeout, ReconnectWait } from "../../nats/connect.ts"
 import { Nats } from "../../nats/Nats.ts"
 import * as NatsServer from "../../testbed/NatsServer.ts"
+import * as Ports from "../../testbed/Ports.ts"
 
 const file = (name: string) => join(import.meta.dirname, "../support/nats/certificates", name)
 const ca = file("both-authorities.pem")
@@ -25,7 +26,7 @@ const publicAuthorities = Effect.acquireRelease(
 /** Starts three servers with these certificates. The second and the third are announced under `host`. */
 const cluster = Effect.fnUntraced(function* (certificates: ReadonlyArray<string>, host: string, tokens = ["", "", ""]) {
   yield* publicAuthorities
-  const ports = yield* NatsServer.freePorts(3)
+  const ports = yield* Ports.reserve(3)
   const layer = NatsServer.layerThree((index) => [
     "--tls",
     `--tlscert=${file(`${certificates[index]}.pem`)}`,

@@ -4,11 +4,11 @@ import { Deferred, Effect, Exit, Fiber, Logger, Scope } from "effect"
 import { find } from "../../../../src/challenges/registry.ts"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { serveNode } from "../../../cli/http/serveNode.ts"
-import { freePorts } from "../../../testbed/NatsServer.ts"
+import * as Ports from "../../../testbed/Ports.ts"
 
 /** Serves a node that never answers, and opens a connection to it. */
 const serve = Effect.fnUntraced(function* (challenge: string) {
-  const [port] = yield* freePorts(1)
+  const [port] = yield* Ports.reserve(1)
   const scope = yield* Scope.fork(yield* Effect.scope)
   const received = yield* Deferred.make<void>()
   const network = { run: () => Effect.never, send: () => Effect.void, sendUnsafe: () => true }

@@ -10,7 +10,7 @@ import { Effect, Layer } from "effect"
 import { FetchHttpClient, HttpClient, HttpClientRequest } from "effect/http"
 import { RpcClient } from "../../../../src/client.ts"
 import { Counter } from "../../../../src/protocol.ts"
-import { freePorts } from "../../../testbed/NatsServer.ts"
+import * as Ports from "../../../testbed/Ports.ts"
 
 /** Listens until the scope closes, and returns the port. */
 const listen = Effect.fnUntraced(function* (server: Net.Server) {
@@ -94,7 +94,7 @@ describe.each(Object.entries(layers))("RpcClient on %s", (_, layer) => {
 
   it.live.each(["127.0.0.1", "localhost"])("knows that a connection which %s refuses had no effect", (host) =>
     Effect.gen(function* () {
-      const [port] = yield* freePorts(1)
+      const [port] = yield* Ports.reserve(1)
       const error = yield* Effect.flip((yield* clientOf(`http://${host}:${port}`)).read({}))
       assert.deepStrictEqual([error._tag, error.definite], ["TemporarilyUnavailable", true])
     }).pipe(Effect.provide(layer))

@@ -5,6 +5,7 @@ import { Array, Effect, Fiber, FileSystem, Schedule } from "effect"
 import { RpcClient } from "../../../../src/client.ts"
 import { ListAppend } from "../../../../src/protocol.ts"
 import * as NatsServer from "../../../testbed/NatsServer.ts"
+import * as Ports from "../../../testbed/Ports.ts"
 import { Bundle } from "../../support/cli/Bundle.ts"
 import * as Process from "../../support/cli/Process.ts"
 
@@ -17,7 +18,7 @@ describe.skipIf(!NatsServer.isInstalled)("a client of three nodes on Raft", () =
     Effect.gen(function* () {
       const { url } = yield* NatsServer.NatsServer
       const data = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
-      const ports = yield* NatsServer.freePorts(3)
+      const ports = yield* Ports.reserve(3)
       const urls = ports.map((port) => `http://127.0.0.1:${port}`)
       const start = (at: number) =>
         Process.start(

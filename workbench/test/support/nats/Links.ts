@@ -3,6 +3,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, FileSystem, Schedule } from "effect"
 import * as NatsServer from "../../../testbed/NatsServer.ts"
+import * as Ports from "../../../testbed/Ports.ts"
 
 /**
  * The messages that wait on the links of one server. Raft and JetStream's API use the system account. From version 2.10
@@ -44,7 +45,7 @@ export const make = Effect.gen(function* () {
 
   const ports: Array<number> = []
   const proxies = yield* Effect.forEach(names, (name, index) => listen((near) => carry(near, name, ports[index]!)))
-  ports.push(...(yield* NatsServer.freePorts(names.length)))
+  ports.push(...(yield* Ports.reserve(names.length)))
   // Two servers that dial each other at the same moment may end up without a working link, so they start in turn.
   const servers = yield* Effect.forEach(names, (name, index) => {
     const routes = proxies.filter((_, other) => other !== index).map((proxy) => `nats://${proxy}`)

@@ -8,7 +8,7 @@ import { Deferred, Effect, FileSystem, Schedule, Stream } from "effect"
 import { ChildProcess } from "effect/process"
 import { once } from "node:events"
 import { join } from "node:path"
-import { freePorts } from "../../../testbed/NatsServer.ts"
+import * as Ports from "../../../testbed/Ports.ts"
 import { onPath } from "./Browser.ts"
 
 // Ubuntu has no package of Firefox ESR.
@@ -49,7 +49,7 @@ const openWebKit = Effect.gen(function* () {
   const home = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
   // WebKitGTK has no headless mode.
   const display = yield* start("Xvfb", ["-displayfd", "1", "-nolisten", "tcp"], home, /^\d+$/)
-  const [port] = yield* freePorts(1)
+  const [port] = yield* Ports.reserve(1)
   const env = { DISPLAY: `:${display}`, HOME: home, PATH: process.env["PATH"], WEBKIT_DISABLE_COMPOSITING_MODE: "1" }
   yield* ChildProcess.make("WebKitWebDriver", [`--port=${port}`], { env, stdout: "ignore", stderr: "ignore" })
   const server = `http://127.0.0.1:${port}`
