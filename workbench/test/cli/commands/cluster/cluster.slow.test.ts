@@ -5,6 +5,7 @@ import { Effect, Fiber, FileSystem, Schedule } from "effect"
 import { FetchHttpClient, HttpBody, HttpClient } from "effect/http"
 import * as NatsServer from "../../../../testbed/NatsServer.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
+import { machine } from "../../../support/cli/commands/cluster/machine.ts"
 import { run, start } from "../../../support/cli/Process.ts"
 
 const program = join(import.meta.dirname, "../../../fixtures/nodes/echo.mjs")
@@ -78,6 +79,16 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       })
       assert.match((yield* call("old", "n0", "echo")).stderr, /there is no cluster old/)
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layer(), Bundle.layer]))
+  )
+
+  it.live("logs the id of each process of a node, by which that node can be crashed or stopped", () =>
+    Effect.gen(function* () {
+      const up = yield* (yield* machine()).start("cluster up 1 --nodes 2", "n0", "n1")
+      process.kill(Number(yield* up.errorOutput(/n1 starts as process (\d+)/)), "SIGKILL")
+      const restarted = yield* up.errorOutput(/n1 is up[^]*n1 starts as process (\d+)[^]*n1 is up/)
+      process.kill(Number(restarted), "SIGTERM")
+      assert.strictEqual(yield* up.errorOutput(/(n\d) was stopped/), "n1")
+    }).pipe(Effect.scoped, Effect.provide([NatsServer.layer(), Bundle.layer, NodeServices.layer]))
   )
 
   it.live("also answers over HTTP, but only to this machine and its own pages", () =>
