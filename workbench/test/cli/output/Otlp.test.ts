@@ -5,6 +5,7 @@ import { createServer, type Server } from "node:http"
 import type { AddressInfo } from "node:net"
 import { json } from "node:stream/consumers"
 import * as Otlp from "../../../cli/output/Otlp.ts"
+import * as Ports from "../../../testbed/Ports.ts"
 import { describeProgram } from "../../support/cli/Bundle.ts"
 import { run } from "../../support/cli/Process.ts"
 
@@ -162,8 +163,8 @@ describeProgram("--otlp", (it) => {
 
   it.effect("reports a missing collector, or the collector's error, before the run", () =>
     Effect.gen(function* () {
-      const gone = yield* Effect.scoped(collector())
-      const refused = yield* test(gone.url)
+      const [unused] = yield* Ports.reserve(1)
+      const refused = yield* test(`http://127.0.0.1:${unused}`)
       assert.match(
         refused.stderr,
         /^glomers: --otlp: http:\S+\/v1\/traces does not accept traces: connection refused \(ECONNREFUSED\)\n$/

@@ -14,21 +14,22 @@ describe.skipIf(!NatsServer.isInstalled)("a backup of the server and of all node
       cluster: "5b",
       write: (value: number) => `send {"key":"k","msg":${value}}`,
       read: 'poll {"offsets":{"k":0}}',
-      restored: '{"msgs":{"k":[[0,1]]}}'
+      // A call that times out is repeated, so the first record may be there several times.
+      restored: /^{"msgs":{"k":\[\[0,1\](,\[\d+,1\])*\]}}$/
     },
     {
       data: "replicas",
       cluster: "3c",
       write: (value: number) => `broadcast {"message":${value}}`,
       read: "read",
-      restored: '{"messages":[1]}'
+      restored: /^{"messages":\[1\]}$/
     },
     {
       data: "Raft",
       cluster: "6c --strategy raft",
       write: (value: number) => `txn {"txn":[["w",1,${value}]]}`,
       read: 'txn {"txn":[["r",1,null]]}',
-      restored: '{"txn":[["r",1,1]]}'
+      restored: /^{"txn":\[\["r",1,1\]\]}$/
     }
   ])("brings back the data of $data, without later writes", ({ cluster, read, restored, write }) =>
     Effect.gen(function* () {
@@ -50,7 +51,7 @@ describe.skipIf(!NatsServer.isInstalled)("a backup of the server and of all node
       rmSync(state, { recursive: true })
       cpSync(backup, state, { recursive: true })
       yield* server.start
-      assert.strictEqual(yield* callInNewStart(read), restored)
+      assert.match(yield* callInNewStart(read), restored)
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layer(), Bundle.layer, NodeServices.layer]))
   )
 })

@@ -8,6 +8,7 @@ import { Nats } from "../../../../nats/Nats.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
 import * as LogFormat from "../../../../../src/services/storage/LogFormat.ts"
 import * as NatsServer from "../../../../testbed/NatsServer.ts"
+import * as Ports from "../../../../testbed/Ports.ts"
 import { Bundle } from "../../../support/cli/Bundle.ts"
 import { start } from "../../../support/cli/Process.ts"
 
@@ -66,13 +67,13 @@ describe.skipIf(!NatsServer.isInstalled)("a node whose name another process take
     Effect.gen(function* () {
       const folder = yield* FileSystem.FileSystem.use((fileSystem) => fileSystem.makeTempDirectoryScoped())
       const flags = what === "folder" ? ["--data-dir", folder] : []
-      const former = yield* startNodeWith(...flags, "--http", "0")
-      const [port] = /\d+$/.exec(yield* former.errorOutput(/n0 answers at ([^\s"]+)/))!
+      const [port] = yield* Ports.reserve(1)
+      const former = yield* startNodeWith(...flags, "--http", String(port))
       yield* former.errorOutput(/(n0 is up)/)
       const { answer, replies } = yield* ask
       yield* answer
       yield* former.signal("SIGSTOP")
-      const next = yield* startNodeWith(...flags, "--http", port)
+      const next = yield* startNodeWith(...flags, "--http", String(port))
       yield* next.errorOutput(reason)
       yield* former.signal("SIGCONT")
       assert.match((yield* former.ending).stderr, /another process is n0/)
