@@ -42,6 +42,8 @@ describe.skipIf(!NatsServer.isInstalled)("a backup of the server and of all node
       }, Effect.scoped)
 
       yield* callInNewStart(write(1))
+      const before = yield* callInNewStart(read)
+      assert.match(before, restored)
       const restoreServer = yield* server.backUp
       cpSync(state, backup, { recursive: true })
       yield* server.start
@@ -51,7 +53,7 @@ describe.skipIf(!NatsServer.isInstalled)("a backup of the server and of all node
       rmSync(state, { recursive: true })
       cpSync(backup, state, { recursive: true })
       yield* server.start
-      assert.match(yield* callInNewStart(read), restored)
+      assert.strictEqual(yield* callInNewStart(read), before)
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layer(), Bundle.layer, NodeServices.layer]))
   )
 })
