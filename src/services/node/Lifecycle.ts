@@ -46,16 +46,10 @@ export const CleanUpGrace = Context.Reference<Effect.Effect<Duration.Duration>>(
   defaultValue: () => ShutdownGrace
 })
 
-/** How long a node whose start has failed goes on refusing requests with the reason. Only a process waits for this. */
-export const RefusalTime = Context.Reference<Duration.Duration>("glomers/services/node/RefusalTime", {
-  defaultValue: () => Duration.zero
-})
-
-/** Gets the cause of a failed start before the node refuses `init`. By default it does nothing. */
-export const OnFailedStart = Context.Reference<(cause: Cause.Cause<unknown>) => Effect.Effect<void>>(
-  "glomers/services/node/OnFailedStart",
-  { defaultValue: () => () => Effect.void }
-)
+/** Gets the cause of a failed start, and the effect that refuses `init`. The node stops when this has ended. */
+export const OnFailedStart = Context.Reference<
+  (cause: Cause.Cause<unknown>, refuse: Effect.Effect<void>) => Effect.Effect<void>
+>("glomers/services/node/OnFailedStart", { defaultValue: () => (_, refuse) => refuse })
 
 /** Makes the lifecycle of a node that is not initialised yet. */
 export const make = Effect.fnUntraced(function* (

@@ -1,8 +1,8 @@
 /** The folder of one node in the directory that `--data-dir` names. */
 import { Effect, FileSystem, Layer, Path, type PlatformError, Schedule, type Scope } from "effect"
 import { makeFolders, ownerOnly } from "./Files.ts"
+import * as Folder from "./Folder.ts"
 import { lock } from "./lock.ts"
-import { withMethods } from "./LogFile.ts"
 import { Storage } from "./Storage.ts"
 import { StorageError } from "./StorageError.ts"
 
@@ -19,7 +19,7 @@ export const layer = (
     Effect.gen(function* () {
       const folder = yield* pathOf(directory, node)
       yield* Effect.mapError(create(folder), StorageError.because)
-      return Layer.provide(Layer.effect(Storage, Effect.map(Storage, reporting)), storageIn(folder))
+      return storageIn(folder)
     })
   )
 
@@ -32,9 +32,10 @@ export const layerOfBridge = (
   node: string
 ): Layer.Layer<Storage, StorageError, FileSystem.FileSystem | Path.Path> =>
   layer(directory, node, (folder) =>
-    Layer.provide(
-      Storage.layer(folder),
-      Layer.effectDiscard(
+    Layer.effect(
+      Storage,
+      Folder.open(
+        folder,
         Effect.andThen(lockOnceFree(node, folder), Effect.logInfo(`${node} keeps its data in ${folder}`))
       )
     )
@@ -78,32 +79,3 @@ export const create = Effect.fnUntraced(function* (
   yield* makeFolders(folder, ownerOnly)
   yield* Effect.scoped(Effect.flatMap(fileSystem.open(parent), ({ sync }) => sync))
 })
-
-/** Logs when the disk begins to fail, and when it works again. Thousands of requests may fail in between. */
-const reporting = (storage: Storage["Service"]): Storage["Service"] => {
-  let isFailing = false
-  const report = (fails: boolean, text: string) =>
-    Effect.suspend(() => {
-      if (fails === isFailing) {
-        return Effect.void
-      }
-      isFailing = fails
-      return fails ? Effect.logError(text) : Effect.logInfo(text)
-    })
-  const watched = (written: Effect.Effect<void, StorageError>) =>
-    written.pipe(
-      Effect.tapError(({ text }) => report(true, text)),
-      Effect.tap(() => report(false, "the disk works again"))
-    )
-  return Storage.of({
-    open: (name, record) =>
-      Effect.map(storage.open(name, record), ({ log, recovered }) => ({
-        recovered,
-        log: withMethods(log, {
-          append: log.append,
-          sync: watched(log.sync),
-          replace: (records) => watched(log.replace(records))
-        })
-      }))
-  })
-}

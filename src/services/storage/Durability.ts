@@ -27,6 +27,9 @@ export const Durability = Context.Reference<DurabilityLevel>("glomers/services/D
   defaultValue: () => "memory"
 })
 
+/** How long a stopping node waits for a write that no request needs. */
+export const lastWriteTimeout = "2 seconds"
+
 /** The directory that the user has named for the data of this program's folds, if there is one. */
 export const DataDirectory = Context.Reference<string | undefined>("glomers/services/DataDirectory", {
   defaultValue: () => undefined

@@ -2,7 +2,7 @@
 import { Effect, Result, Schema, type Scope } from "effect"
 import * as FoldCodec from "../shared/FoldCodec.ts"
 import * as Journal from "./Journal.ts"
-import type { Storage } from "./Storage.ts"
+import { Storage } from "./Storage.ts"
 import type { StorageError } from "./StorageError.ts"
 
 export interface FoldJournal<Item>
@@ -30,11 +30,11 @@ export const open = Effect.fnUntraced(function* <Item>(
 > {
   const items = FoldCodec.ofItems(`an item of "${name}"`, fold.item, fold)
   const snapshots = FoldCodec.ofSnapshots(`the snapshot of "${name}", from compact,`, fold.item, fold)
-  const { log, recovered: records } = yield* Journal.openLog<Schema.Json>(
-    { name, kind: "local", isWrite: () => true },
-    Schema.Any,
-    () => items.refusalOf
-  )
+  const { log, recovered: records } = yield* (yield* Storage).open<Schema.Json>(name, Schema.Any, {
+    kind: "local",
+    isWrite: () => true,
+    review: () => items.refusalOf
+  })
   const recovered = records.map((json) => Result.getOrThrowWith(items.read(json), (reason) => new Error(reason)))
   for (const warning of records.flatMap((json, index) => items.warningsOf(json, recovered[index]!))) {
     yield* Effect.logWarning(warning)

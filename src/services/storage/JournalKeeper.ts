@@ -2,16 +2,33 @@
  * Keeps the `JournalList` of a folder while its node runs, and refuses a start in which a renamed fold would begin
  * empty beside its old journal.
  */
-import { Array, Effect, Equal, FileSystem, Latch, Option, Ref, type Scope, Semaphore } from "effect"
-import * as FoldNames from "./FoldNames.ts"
+import {
+  Array,
+  Effect,
+  Equal,
+  Fiber,
+  FileSystem,
+  HashMap,
+  HashSet,
+  Latch,
+  Option,
+  Ref,
+  type Scope,
+  Semaphore
+} from "effect"
 import * as JournalList from "./JournalList.ts"
-import { type Opened, type StorageLog, withMethods } from "./LogFile.ts"
+import type { FoldLog, Listing, Opened, StorageLog } from "./LogFile.ts"
 import * as LogReader from "./LogReader.ts"
+import { lastWriteTimeout } from "./Durability.ts"
 import { StorageError } from "./StorageError.ts"
 
 export interface JournalKeeper {
   /** Lists the log that `open` opens, and from then on its writes. */
-  watch<A, R>(name: string, open: Effect.Effect<Opened<A>, StorageError, R>): Effect.Effect<Opened<A>, StorageError, R>
+  list<A, R>(
+    name: string,
+    fold: FoldLog<A> | undefined,
+    open: (listing: Listing) => Effect.Effect<Opened<A>, StorageError, R>
+  ): Effect.Effect<Opened<A>, StorageError, R>
   /** Accepts or refuses the node's start, once the node has opened the folds that it begins with. */
   readonly endStart: Effect.Effect<void, StorageError>
 }
@@ -32,23 +49,28 @@ export const make = Effect.fnUntraced(function* (
   const found = yield* withFilesIn(folder, stored)
   const [list, saved] = [yield* Ref.make(found), yield* Ref.make(Option.getOrUndefined(stored))]
   const phase = yield* Ref.make<"Starting" | "Accepted" | "Refused">("Starting")
-  /** The logs that have been opened, each with a test of whether this process has created it and never used it. */
-  const opened = yield* Ref.make<ReadonlyMap<string, () => boolean>>(new Map())
+  const opened = yield* Ref.make(HashSet.empty<string>())
+  /** The logs that this start has created. */
+  const created = yield* Ref.make(HashMap.empty<string, StorageLog<never>>())
 
+  const exclusively = Semaphore.withPermit(yield* Semaphore.make(1))
+  // The write has a fiber of its own, because an interrupted write could overlap the next one.
   const save = Effect.gen(function* () {
     const now = yield* Ref.get(list)
     if (!Equal.equals(now, yield* Ref.get(saved))) {
       yield* Effect.provideService(JournalList.write(folder, now), FileSystem.FileSystem, fileSystem)
       yield* Ref.set(saved, now)
     }
-  }).pipe(Effect.uninterruptible, Semaphore.withPermit(yield* Semaphore.make(1)))
+  }).pipe(exclusively, Effect.forkDetach({ startImmediately: true }), Effect.flatMap(Fiber.join))
   const isDue = yield* Latch.make()
   /** A node on a full disk must still start, so a failure only leads to another attempt in the background. */
   const trySave = Effect.catch(save, () => Effect.asVoid(isDue.open))
 
   /** Removes what a refused start has created. A journal stays if it has a write, or a vote that a peer knows. */
   const undoStart = Effect.gen(function* () {
-    const unused = [...(yield* Ref.get(opened))].filter(([, isUnused]) => isUnused()).map(([name]) => name)
+    const [logs, before] = [yield* Ref.get(created), yield* Ref.get(list)]
+    const isUnused = (name: string) => Option.exists(HashMap.get(logs, name), ({ length }) => length === 0 || !hasPeers)
+    const unused = before.journals.filter(({ hasWrites, name }) => !hasWrites && isUnused(name)).map(({ name }) => name)
     yield* Effect.forEach(unused, (name) => remove(`${folder}/${name}.log`))
     const { journals, progress } = yield* Ref.updateAndGet(list, (now) => ({
       ...now,
@@ -57,19 +79,17 @@ export const make = Effect.fnUntraced(function* (
     const isAsFound = progress === found.progress && journals.length === found.journals.length
     yield* isAsFound && Option.isNone(stored) ? remove(JournalList.pathIn(folder)) : trySave
   })
-  yield* Effect.addFinalizer(
-    Effect.fnUntraced(function* () {
-      const [{ progress }, last] = [yield* Ref.get(list), yield* Ref.get(phase)]
-      yield* last === "Refused" ? undoStart : last === "Accepted" || progress > found.progress ? trySave : Effect.void
-    })
-  )
+  const end = Effect.gen(function* () {
+    const [{ progress }, last] = [yield* exclusively(Ref.get(list)), yield* Ref.get(phase)]
+    yield* last === "Refused" ? undoStart : last === "Accepted" || progress > found.progress ? trySave : Effect.void
+  })
+  yield* Effect.addFinalizer(() => Effect.exit(Effect.timeoutOption(end, lastWriteTimeout)))
   yield* Effect.forkScoped(
     Effect.forever(Effect.all([isDue.await, isDue.close, trySave, Effect.sleep(progressEvery)], { discard: true }))
   )
 
-  const watch: JournalKeeper["watch"] = Effect.fnUntraced(function* (name, open) {
-    const fold = yield* FoldNames.Opening
-    const { isWrite = () => true, kind } = fold?.name === name ? fold : {}
+  const listLog: JournalKeeper["list"] = Effect.fnUntraced(function* (name, fold, open) {
+    const { isWrite = () => true, kind } = fold ?? {}
     const update = (changes: Partial<JournalList.Entry>) =>
       Ref.update(list, (now) => {
         const before = now.journals.find((entry) => entry.name === name) ?? { name, ...unlisted }
@@ -82,37 +102,41 @@ export const make = Effect.fnUntraced(function* (
     const isCreated = !(yield* exists(`${name}.log`))
     // The entry is written before the file, so a second attempt knows the journal as new, however the first one ended.
     yield* isCreated && isStarting ? Effect.andThen(update({ isNew: true }), trySave) : Effect.void
-    const { log, recovered } = yield* open
-    let hasWrites = recovered.some(isWrite)
-    yield* update({ hasWrites })
-    yield* (yield* Ref.get(phase)) === "Starting" ? Effect.void : isDue.open
-
-    const noteFirstWrite = Effect.map(Effect.andThen(update({ hasWrites: true }), save), () => void (hasWrites = true))
-    const noteWrites = Ref.update(list, (now) => ({ ...now, progress: now.progress + 1 })).pipe(
-      Effect.andThen(() => (hasWrites ? Effect.asVoid(isDue.open) : noteFirstWrite))
-    )
-    const [noting, counts] = notingWrites(log, isWrite, noteWrites)
-    const isUnused = () => isCreated && counts.writes === 0 && (counts.records === 0 || !hasPeers)
-    yield* Ref.update(opened, (all) => new Map(all).set(name, isUnused))
-    return { log: noting, recovered }
+    /** A log's first write waits for the list. Later writes only raise its progress, in the background. */
+    const noteWrites = Effect.gen(function* () {
+      yield* Ref.update(list, (now) => ({ ...now, progress: now.progress + 1 }))
+      yield* update({ hasWrites: true })
+      const isListed = (yield* Ref.get(saved))?.journals.some((entry) => entry.name === name && entry.hasWrites)
+      yield* isListed ? isDue.open : save
+    })
+    const { log, recovered } = yield* open({ noteWrites })
+    yield* update({ hasWrites: recovered.some(isWrite) })
+    yield* Ref.update(opened, HashSet.add(name))
+    if ((yield* Ref.get(phase)) !== "Starting") {
+      yield* isDue.open
+    } else if (isCreated) {
+      yield* Ref.update(created, HashMap.set(name, log as StorageLog<never>))
+    }
+    return { log, recovered }
   })
 
   const endStart = Effect.gen(function* () {
-    const names = new Set((yield* Ref.get(opened)).keys())
-    const { abandoned, created } = JournalList.changesOf(yield* Ref.get(list), names)
+    const names = new Set(yield* Ref.get(opened))
+    const { abandoned, begun } = JournalList.changesOf(yield* Ref.get(list), names)
     const dropped = yield* Effect.filter(abandoned, (name) => exists(markOf(name)))
     const forgotten = Array.difference(abandoned, dropped)
-    if (created.length > 0 && forgotten.length > 0) {
+    if (begun.length > 0 && forgotten.length > 0) {
       yield* Ref.set(phase, "Refused")
-      return yield* new StorageError({ text: startsEmpty(folder, created, forgotten) })
+      return yield* new StorageError({ text: startsEmpty(folder, begun, forgotten) })
     }
     yield* Ref.set(phase, "Accepted")
+    yield* Ref.set(created, HashMap.empty())
     yield* Ref.update(list, (now) => JournalList.accepted(now, names))
     const removeMarks = Effect.forEach(dropped, (name) => remove(`${folder}/${markOf(name)}`), { discard: true })
     yield* Effect.catch(Effect.andThen(save, removeMarks), () => isDue.open)
   })
 
-  return { watch, endStart }
+  return { list: listLog, endStart }
 })
 
 const unlisted = { kind: "unknown", hasWrites: false, isOpenedAtStart: false, isNew: false } as const
@@ -140,40 +164,6 @@ const withFilesIn = Effect.fnUntraced(function* (folder: string, stored: Option.
   })
   return { progress, journals: entries } as JournalList.JournalList
 }, Effect.mapError(StorageError.because))
-
-/**
- * Returns a log that runs `note` whenever further writes have reached the disk, and the counts of what that log has
- * got. They are not in a `Ref`, because a state machine appends within its step.
- */
-const notingWrites = <A>(
-  log: StorageLog<A>,
-  isWrite: (record: A) => boolean,
-  note: Effect.Effect<void, StorageError>
-): readonly [log: StorageLog<A>, counts: Readonly<Record<"records" | "writes", number>>] => {
-  const counts = { records: 0, writes: 0 }
-  let noted = 0
-  const noting = (durable: Effect.Effect<void, StorageError>, upTo: number) =>
-    upTo <= noted
-      ? durable
-      : Effect.andThen(durable, () =>
-          upTo <= noted ? Effect.void : Effect.map(note, () => void (noted = Math.max(noted, upTo)))
-        )
-  const watched = withMethods(log, {
-    append: (record) => {
-      log.append(record)
-      counts.records += 1
-      counts.writes += isWrite(record) ? 1 : 0
-    },
-    sync: Effect.suspend(() => noting(log.sync, counts.writes)),
-    replace: (all) => {
-      const checkpoint = Array.fromIterable(all)
-      const replaced = log.replace(checkpoint)
-      counts.writes += checkpoint.some(isWrite) ? 1 : 0
-      return noting(replaced, counts.writes)
-    }
-  })
-  return [watched, counts]
-}
 
 /** The file by which an operator says that a fold is dropped on purpose. */
 const markOf = (name: string): string => `${name}.dropped`

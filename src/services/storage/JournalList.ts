@@ -82,11 +82,11 @@ export const accepted = (list: JournalList, opened: ReadonlySet<string>): Journa
 export const changesOf = (
   { journals }: JournalList,
   opened: ReadonlySet<string>
-): { readonly created: ReadonlyArray<string>; readonly abandoned: ReadonlyArray<string> } => {
+): { readonly begun: ReadonlyArray<string>; readonly abandoned: ReadonlyArray<string> } => {
   const namesOf = (matches: (entry: Entry) => boolean) =>
     journals.filter((entry) => entry.kind !== "log" && matches(entry)).map(({ name }) => name)
   return {
-    created: namesOf(({ isNew, name }) => isNew && opened.has(name)),
+    begun: namesOf(({ isNew, name }) => isNew && opened.has(name)),
     abandoned: namesOf(({ hasWrites, isOpenedAtStart, name }) => hasWrites && isOpenedAtStart && !opened.has(name))
   }
 }

@@ -66,14 +66,6 @@ export interface Claim {
   stored(): number
 }
 
-/**
- * The claims of a node's open journals. `NodeProgram` provides the set, and outside a node each journal is on its own.
- * The set is not in a `Ref`, because journals read it within a step.
- */
-export const Claims = Context.Reference<Set<Claim> | undefined>("glomers/services/LogCapacity/Claims", {
-  defaultValue: () => undefined
-})
-
 export const sumOf = (claims: Iterable<Claim>, bytesOf: (claim: Claim) => number): number =>
   Iterable.reduce(claims, 0, (sum, claim) => sum + bytesOf(claim))
 

@@ -1,23 +1,24 @@
-/** The folders in which one node has logs. Their keepers learn from here that the node's start is complete. */
+/** What the folders of one node share: its heap, and its start. A node's layer may open folders of its own. */
 import { Context, Effect, type FileSystem, HashMap, Option, Ref, type Scope, Semaphore } from "effect"
 import * as JournalKeeper from "./JournalKeeper.ts"
+import type { Claim } from "./LogCapacity.ts"
 import type { StorageError } from "./StorageError.ts"
 
-export interface NodeFolders {
-  /** The keeper of a folder's list. All storages of the node in that folder share the keeper of the first one. */
-  keeperOf(
-    folder: string
-  ): Effect.Effect<JournalKeeper.JournalKeeper, StorageError, FileSystem.FileSystem | Scope.Scope>
-  /** Accepts or refuses the node's start, in each folder that is in use. */
-  readonly endStart: Effect.Effect<void, StorageError>
-}
+export class NodeFolders extends Context.Service<
+  NodeFolders,
+  {
+    /** The claims of the node's open journals. The set is not in a `Ref`, because journals read it within a step. */
+    readonly claims: Set<Claim>
+    /** The keeper of a folder's list. All storages of the node in that folder share the keeper of the first one. */
+    keeperOf(
+      path: string
+    ): Effect.Effect<JournalKeeper.JournalKeeper, StorageError, FileSystem.FileSystem | Scope.Scope>
+    /** Accepts or refuses the node's start, in each folder that is in use. */
+    readonly endStart: Effect.Effect<void, StorageError>
+  }
+>()("glomers/services/NodeFolders") {}
 
-/** `NodeProgram` provides it. A storage outside a node has no start, and keeps no list. */
-export const NodeFolders = Context.Reference<NodeFolders | undefined>("glomers/services/NodeFolders", {
-  defaultValue: () => undefined
-})
-
-export const make = Effect.fnUntraced(function* (hasPeers: boolean): Effect.fn.Return<NodeFolders> {
+export const make = Effect.fnUntraced(function* (hasPeers: boolean): Effect.fn.Return<NodeFolders["Service"]> {
   const keepers = yield* Ref.make(HashMap.empty<string, JournalKeeper.JournalKeeper>())
   const hasStarted = yield* Ref.make(false)
   const exclusively = Semaphore.withPermit(yield* Semaphore.make(1))
@@ -32,6 +33,7 @@ export const make = Effect.fnUntraced(function* (hasPeers: boolean): Effect.fn.R
   })
 
   return {
+    claims: new Set(),
     keeperOf: Effect.fnUntraced(function* (folder) {
       const known = HashMap.get(yield* Ref.get(keepers), folder)
       return Option.isSome(known) ? known.value : yield* add(folder)

@@ -1,6 +1,6 @@
 /** The disk of a node in a test. It is kept in memory, takes no time, and loses in a crash what was not synced. */
-import { Effect, FileSystem, Layer, Stream } from "effect"
-import { layerSimulated, type Storage } from "../storage/Storage.ts"
+import { Effect, FileSystem, Layer, PlatformError, Stream } from "effect"
+import { Storage } from "../storage/Storage.ts"
 import type { StorageError } from "../storage/StorageError.ts"
 
 export interface MemoryDisk {
@@ -23,25 +23,37 @@ interface Write {
 }
 
 export const make = (files: Map<string, File> = new Map()): MemoryDisk => ({
-  storage: Layer.provide(layerSimulated("disk"), Layer.succeed(FileSystem.FileSystem, fileSystemOf(files))),
+  storage: Layer.provide(Storage.layer(folder), Layer.succeed(FileSystem.FileSystem, fileSystemOf(files))),
   afterCrash: () =>
     make(
       new Map(Array.from(files, ([path, { synced, writes }]) => [path, { synced, writes: writes.slice(0, synced) }]))
     )
 })
 
-/** The operations that a log needs. */
+const folder = "disk"
+
+/** The operations that a `Folder` needs. */
 const fileSystemOf = (files: Map<string, File>): FileSystem.FileSystem =>
   FileSystem.makeNoop({
     makeDirectory: () => Effect.void,
     exists: (path) => Effect.sync(() => files.has(path)),
+    readDirectory: () => Effect.sync(() => Array.from(files.keys(), (path) => path.slice(`${folder}/`.length))),
+    readFileString: (path) =>
+      Effect.suspend(() =>
+        files.has(path)
+          ? Effect.succeed(new TextDecoder().decode(contentOf(files.get(path)!)))
+          : Effect.fail(PlatformError.systemError({ _tag: "NotFound", module: "FileSystem", method: "readFile" }))
+      ),
     stream: (path) => Stream.sync(() => contentOf(files.get(path)!)),
     rename: (from, to) => Effect.sync(() => void files.set(to, files.get(from)!).delete(from)),
     remove: (path) => Effect.sync(() => void files.delete(path)),
-    open: (path) =>
+    open: (path, options) =>
       Effect.sync(() => {
         const file = files.get(path) ?? { writes: [], synced: 0 }
-        files.set(path, file)
+        // Only the folder is opened without a flag.
+        if (options?.flag !== undefined) {
+          files.set(path, file)
+        }
         return handleOf(file) as FileSystem.File
       })
   })

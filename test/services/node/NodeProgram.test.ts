@@ -146,7 +146,9 @@ describe("NodeProgram", () => {
 
     it.effect("refuses later requests with the reason if building fails, until its time for that is over", () =>
       Effect.gen(function* () {
-        const settings = Layer.succeed(Lifecycle.RefusalTime, Duration.seconds(1))
+        const settings = Layer.succeed(Lifecycle.OnFailedStart, (_, refuse) =>
+          Effect.andThen(refuse, Effect.sleep(Duration.seconds(1)))
+        )
         const node = yield* TestNode.run(Layer.effectDiscard(new Abort({ text: "no disk" })), { settings })
         isError(yield* node.init, 14, "no disk")
         isError(yield* node.ask({ type: "echo", echo: 1 }), 14, "no disk")

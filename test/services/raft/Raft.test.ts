@@ -353,8 +353,8 @@ const breakableLog = <A>(isBroken: () => boolean, log: StorageLog<A>): StorageLo
 const breakable = (isBroken: () => boolean) => (join: Join) =>
   Effect.updateService(join, Storage, (storage) =>
     Storage.of({
-      open: (name, record) =>
-        Effect.map(storage.open(name, record), ({ log, recovered }) => ({
+      open: (name, record, fold) =>
+        Effect.map(storage.open(name, record, fold), ({ log, recovered }) => ({
           recovered,
           log: breakableLog(isBroken, log)
         }))

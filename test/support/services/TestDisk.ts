@@ -3,7 +3,7 @@
  * failed sync marks its bytes as written, and an operation that reports an error may have taken effect.
  */
 import { Effect, Exit, FileSystem, Latch, Layer, PlatformError, Stream } from "effect"
-import { layerSimulated, Storage } from "../../../src/services/storage/Storage.ts"
+import { Storage } from "../../../src/services/storage/Storage.ts"
 import type { StorageError } from "../../../src/services/storage/StorageError.ts"
 import * as CachedFile from "./storage/CachedFile.ts"
 
@@ -104,8 +104,8 @@ export const make = (): TestDisk => {
 
   const counting = Effect.map(Storage, (storage) =>
     Storage.of({
-      open: (name, record) =>
-        Effect.map(storage.open(name, record), ({ log, recovered }) => ({
+      open: (name, record, fold) =>
+        Effect.map(storage.open(name, record, fold), ({ log, recovered }) => ({
           recovered,
           log: Object.assign(Object.create(log), { append: (value: any) => void (appended++, log.append(value)) })
         }))
@@ -114,7 +114,7 @@ export const make = (): TestDisk => {
   return {
     storage: () =>
       Layer.effect(Storage, counting).pipe(
-        Layer.provide(layerSimulated(folder)),
+        Layer.provide(Storage.layer(folder)),
         Layer.provide(Layer.succeed(FileSystem.FileSystem, fileSystemOf(current, operateIn(current), beforeSync, room)))
       ),
     crash: ({ bytes, names } = { bytes: "lost", names: "kept" }) => {
@@ -208,7 +208,7 @@ const fileSystemOf = (mounted: Folder, operate: Operate, beforeSync: Effect.Effe
   const syncFolder = change("sync folder", () => (mounted.listed = new Map(files)))
 
   const openOrCreate = (path: string): Partial<FileSystem.File> => {
-    if (path === folder) {
+    if (path === folder || path === `${folder}/`) {
       return { sync: Effect.andThen(beforeSync, syncFolder) }
     }
     files.set(path, files.get(path) ?? CachedFile.of(Buffer.alloc(0)))
@@ -218,6 +218,9 @@ const fileSystemOf = (mounted: Folder, operate: Operate, beforeSync: Effect.Effe
   return FileSystem.makeNoop({
     makeDirectory: () => Effect.void,
     exists: (path) => operate("exists", () => Exit.succeed(files.has(path))),
+    readDirectory: () =>
+      operate("read", () => Exit.succeed(Array.from(files.keys(), (path) => path.slice(folder.length + 1)))),
+    readFileString: (path) => onFile("read", path, ({ cache }) => cache.toString()),
     stream: (path) => Stream.flatMap(Stream.fromEffect(onFile("read", path, ({ cache }) => cache)), inPieces),
     rename: (from, to) => onFile("rename", from, (file) => void files.set(to, file).delete(from)),
     remove: (path) => change("remove", () => files.delete(path)),

@@ -87,8 +87,8 @@ const sendingBeforeSync = (right: NodeLayer): NodeLayer =>
     Effect.gen(function* () {
       const storage = yield* Storage
       let synced: Effect.Effect<void, StorageError> = Effect.void
-      const open: Storage["Service"]["open"] = (name, record) =>
-        Effect.map(storage.open(name, record), ({ log, recovered }) => {
+      const open: Storage["Service"]["open"] = (name, record, fold) =>
+        Effect.map(storage.open(name, record, fold), ({ log, recovered }) => {
           synced = log.sync
           const early = { ...log, sync: Effect.asVoid(Effect.forkDetach(log.sync)) }
           return { log: Object.defineProperty(early, "length", { get: () => log.length }), recovered }

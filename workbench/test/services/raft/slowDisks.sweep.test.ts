@@ -14,8 +14,8 @@ const slowStorage = (millis: () => number) =>
     Storage,
     Effect.map(Storage, (storage) =>
       Storage.of({
-        open: (name, record) =>
-          Effect.map(storage.open(name, record), ({ log, recovered }) => {
+        open: (name, record, fold) =>
+          Effect.map(storage.open(name, record, fold), ({ log, recovered }) => {
             let hasRecords = false
             const append: typeof log.append = (item) => ((hasRecords = true), log.append(item))
             const sync = Effect.suspend(() => {

@@ -1,9 +1,8 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, FileSystem, Layer, Option, Schema } from "effect"
+import { Context, Effect, FileSystem, Layer, Option, Schema } from "effect"
 import { Raft } from "../../../src/raft.ts"
 import { Flush, Replicated, Topology } from "../../../src/replication.ts"
-import { Opening } from "../../../src/services/storage/FoldNames.ts"
 import type { Opened } from "../../../src/services/storage/LogFile.ts"
 import { Storage } from "../../../src/services/storage/Storage.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
@@ -76,11 +75,11 @@ describe("the log of a fold", () => {
       const storage = yield* Layer.build(Storage.layer(yield* real.makeTempDirectoryScoped())).pipe(
         Effect.provideService(FileSystem.FileSystem, watched)
       )
-      const asFold = (effect) =>
-        effect.pipe(Effect.provide(storage), Effect.provideService(Opening, { name: "scores" }))
+      const fold = { kind: "local", isWrite: () => true, review: () => () => undefined }
+      const asFold = Context.get(storage, Storage).open("scores", Schema.Int, fold)
       const found = []
-      whileClosing = Effect.map(asFold(read), (records) => found.push(records))
-      yield* Effect.scoped(Effect.flatMap(asFold(open), ({ log }) => log.replace([7])))
+      whileClosing = Effect.scoped(Effect.map(asFold, ({ recovered }) => found.push(recovered)))
+      yield* Effect.scoped(Effect.flatMap(asFold, ({ log }) => log.replace([7])))
       assert.deepStrictEqual(found, [[7]])
     }).pipe(Effect.provide(NodeServices.layer))
   )
@@ -106,7 +105,7 @@ describe("the log of a fold", () => {
     Effect.gen(function* () {
       const inner = yield* Storage
       const indexing = {
-        open: (name, record) => Effect.andThen(inner.open("index", Schema.Any), inner.open(name, record))
+        open: (...args) => Effect.andThen(inner.open("index", Schema.Any), inner.open(...args))
       }
       const both = Effect.andThen(local, Replicated.local("others", highest))
       assert.isTrue(yield* Effect.isSuccess(Effect.provideService(both, Storage, indexing)))
@@ -116,7 +115,7 @@ describe("the log of a fold", () => {
   it.effect("refuses a second fold through a wrapper of the storage that encodes its records", () =>
     Effect.gen(function* () {
       const inner = yield* Storage
-      const encoding = { open: (name, record) => inner.open(name, Schema.fromJsonString(record)) }
+      const encoding = { open: (name, record, fold) => inner.open(name, Schema.fromJsonString(record), fold) }
       const both = Effect.provideService(Effect.andThen(local, local), Storage, encoding)
       assert.include((yield* Effect.flip(both)).text, "already belongs to a fold")
     }).pipe(Effect.provide(nodeWithDisk))
