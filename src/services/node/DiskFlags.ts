@@ -103,7 +103,7 @@ const onFirstUse = (storage: Layer.Layer<Storage, StorageError>): Layer.Layer<St
     Effect.gen(function* () {
       const built = yield* Effect.cached(Layer.buildWithScope(storage, yield* Effect.scope))
       return Storage.of({
-        open: (name, record) => Effect.flatMap(built, (context) => Context.get(context, Storage).open(name, record))
+        open: (...args) => Effect.flatMap(built, (context) => Context.get(context, Storage).open(...args))
       })
     })
   )

@@ -50,6 +50,15 @@ layer(NodeFileSystem.layer)("a node that is its own program", (it) => {
     })
   )
 
+  it.effect("is refused with a renamed fold", () =>
+    Effect.gen(function* () {
+      const args = ["--data-dir", yield* temporary]
+      const renamed = Replicated.local("serials", { initial: 0, item: Schema.Int, apply: (_, token) => token })
+      yield* runTwice(args)
+      assert.include(String(yield* Effect.exit(runTwice(args, Layer.effectDiscard(renamed)))), "would start empty")
+    })
+  )
+
   it.effect("keeps the level that its layer names, and says that its folder stays unused", () =>
     Effect.gen(function* () {
       const inMemory = Layer.provide(tokens, Layer.succeed(Durability, "memory"))
