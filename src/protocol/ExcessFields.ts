@@ -18,6 +18,8 @@ import * as StoredSchema from "./StoredSchema.ts"
 export interface ExcessField {
   readonly path: ReadonlyArray<PropertyKey>
   readonly value: unknown
+  /** Whether the field belongs to an instance of a `Schema.Class`, whose constructor supplies it again. */
+  readonly isOfClass: boolean
 }
 
 /**
@@ -35,12 +37,14 @@ type Found = ReadonlyArray<ExcessField | undefined>
 const fieldsOf = (parsed: Result.Result<unknown, Schema.SchemaError>): Found =>
   Result.isSuccess(parsed) ? [] : fieldsIn(parsed.failure.issue, [])
 
-const fieldsIn = (issue: SchemaIssue.Issue, path: ExcessField["path"]): Found => {
+const fieldsIn = (issue: SchemaIssue.Issue, path: ExcessField["path"], owner?: unknown): Found => {
   switch (issue._tag) {
     case "UnexpectedKey":
-      return issue.input === undefined || Predicate.isFunction(issue.input) ? [] : [{ path, value: issue.input }]
+      return issue.input === undefined || Predicate.isFunction(issue.input)
+        ? []
+        : [{ path, value: issue.input, isOfClass: Predicate.isObject(owner) && Schema.isSchema(owner.constructor) }]
     case "Pointer":
-      return fieldsIn(issue.issue, [...path, ...issue.path])
+      return fieldsIn(issue.issue, [...path, ...issue.path], owner)
     case "Encoding":
       return fieldsIn(issue.issue, path)
     case "AnyOf":
@@ -48,7 +52,7 @@ const fieldsIn = (issue: SchemaIssue.Issue, path: ExcessField["path"]): Found =>
     case "Composite":
       return Redacted.isRedacted(issue.input) && SchemaAST.isDeclaration(issue.ast)
         ? fieldsInRedacted(issue.ast, issue.input, path)
-        : issue.issues.flatMap((inner) => fieldsIn(inner, path))
+        : issue.issues.flatMap((inner) => fieldsIn(inner, path, issue.input))
     default:
       return [undefined]
   }
@@ -68,7 +72,7 @@ const fieldsInRedacted = (
     content === undefined ? Schema.Unknown : Schema.make<Schema.Codec<unknown>>(content)
   )
   return fieldsOf(parse(Redacted.value(redacted), options)).map(
-    (field) => field && { path: [...outer, ...field.path.slice(-1)], value: field.value }
+    (field) => field && { path: [...outer, ...field.path.slice(-1)], value: field.value, isOfClass: field.isOfClass }
   )
 }
 

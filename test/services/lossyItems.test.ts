@@ -65,7 +65,26 @@ const Opaque = Schema.declareConstructor()(
   { toCodecJson: ([seat]) => Schema.link()(seat, SchemaTransformation.passthrough()) }
 )
 
+class Task extends Schema.Class<Task>("Task")({ title: Schema.String }) {
+  readonly initial = this.title.at(0)
+  done = false
+}
+
+class Ticket extends Schema.Class<Ticket>("Ticket")({ seat: Schema.String }) {
+  readonly id = crypto.randomUUID()
+}
+
+const finished = Object.assign(new Task({ title: "a" }), { done: true })
+
 const lossy = [
+  { name: "a class with a changed field", path: "done", schema: Task, value: finished },
+  { name: "a class with a random field", path: "id", schema: Ticket, value: new Ticket({ seat: "a" }) },
+  {
+    name: "a list of instances",
+    path: "[1].done",
+    schema: Schema.Array(Task),
+    value: [new Task({ title: "a" }), finished]
+  },
   {
     name: "a struct with an opaque part",
     path: "meal",
@@ -110,6 +129,7 @@ const Renamed = Schema.Struct({ by: Schema.String }).pipe(
 )
 
 const whole = [
+  { name: "a field that its class derives", schema: Task, value: new Task({ title: "a" }) },
   { name: "a field that is undefined", schema: Seat, value: { seat: "a", meal: undefined } },
   { name: "a function", schema: Seat, value: { seat: "a", describe: () => "a" } },
   {

@@ -2,7 +2,7 @@
 import { Effect, FileSystem, Option, Path, Record, Struct } from "effect"
 import { find as findChallenge } from "../../src/challenges/registry.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
-import { textOf } from "../../src/services/storage/Files.ts"
+import { textOf } from "../data/FoundFiles.ts"
 import { CannotRun } from "../plan/CannotRun.ts"
 import * as MaelstromLimits from "../plan/MaelstromLimits.ts"
 import * as OfficialLimits from "../plan/OfficialLimits.ts"
@@ -23,7 +23,7 @@ export const settings = Effect.fn("JepsenLog.settings")(function* (folder: strin
 
 /** The node that ended during the run, and its exit code; undefined if the log names none. */
 export const endedNode = Effect.fn("JepsenLog.endedNode")(function* (folder: string) {
-  const log = Option.getOrElse(yield* textOf(yield* fileIn(folder)), () => "")
+  const log = Option.getOrElse(yield* Effect.orElseSucceed(textOf(yield* fileIn(folder)), Option.none), () => "")
   const [, node, code] = /Node (\S+) crashed with exit status (-?\d+)/.exec(log) ?? []
   return node === undefined ? undefined : { node, code }
 })

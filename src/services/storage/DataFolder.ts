@@ -31,15 +31,10 @@ export const layerOfBridge = (
   directory: string,
   node: string
 ): Layer.Layer<Storage, StorageError, FileSystem.FileSystem | Path.Path> =>
-  layer(directory, node, (folder) =>
-    Layer.effect(
-      Storage,
-      Folder.open(
-        folder,
-        Effect.andThen(lockOnceFree(node, folder), Effect.logInfo(`${node} keeps its data in ${folder}`))
-      )
-    )
-  ).pipe(
+  layer(directory, node, (folder) => {
+    const locked = Effect.andThen(lockOnceFree(node, folder), Effect.logInfo(`${node} keeps its data in ${folder}`))
+    return Layer.effect(Storage, Folder.open(folder, locked))
+  }).pipe(
     Layer.catch(({ text }) =>
       Layer.effect(Storage, Effect.fail(new StorageError({ text: `${text}; after --, ${alternatives}` })))
     )

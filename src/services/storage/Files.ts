@@ -1,5 +1,5 @@
 /** Creates folders and describes errors of the operating system. It must load in browsers too, for simulated disks. */
-import { Effect, FileSystem, type Option, type PlatformError, Predicate } from "effect"
+import { Effect, FileSystem, type PlatformError, Predicate } from "effect"
 
 /**
  * Creates a folder, and its parents if necessary. Node's own recursive option never returns if the folder cannot be
@@ -22,10 +22,6 @@ export const makeFolders = (
 
 /** The options of {@link makeFolders} for folders with a node's data, which other users must not read. */
 export const ownerOnly = { mode: 0o700 }
-
-/** The text of a file, or None if the file cannot be read. */
-export const textOf = (file: string): Effect.Effect<Option.Option<string>, never, FileSystem.FileSystem> =>
-  FileSystem.FileSystem.use((fileSystem) => Effect.option(fileSystem.readFileString(file)))
 
 /** Describes an error in one line, with its file if there is one: `notes/a.log: no space left on device (ENOSPC)`. */
 export const describe = ({ message, reason }: PlatformError.PlatformError): string => {

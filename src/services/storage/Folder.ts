@@ -24,38 +24,33 @@ export const open = Effect.fnUntraced(function* (
 ): Effect.fn.Return<Folder, StorageError, FileSystem.FileSystem | Scope.Scope> {
   yield* Effect.mapError(makeFolders(path, ownerOnly), StorageError.because)
   yield* lock
-  const [fileSystem, scope] = [yield* FileSystem.FileSystem, yield* Effect.scope]
+  const scope = yield* Effect.scope
+  const onDisk = Effect.provideService(FileSystem.FileSystem, yield* FileSystem.FileSystem)
   const node = Option.getOrUndefined(yield* Effect.serviceOption(NodeFolders))
   const [claims, folds] = [node?.claims ?? new Set<Claim>(), yield* Ref.make(HashSet.empty<string>())]
   const isFailing = yield* Ref.make(false)
 
   /** Logs when the disk begins to fail, and when it works again. Thousands of requests may fail in between. */
-  const report: LogFile.Owner["report"] = (error) =>
-    Effect.flatMap(Ref.getAndSet(isFailing, error !== undefined), (wasFailing) =>
-      wasFailing === (error !== undefined)
-        ? Effect.void
-        : error === undefined
-          ? Effect.logInfo("the disk works again")
-          : Effect.logError(error.text)
-    )
+  const report = Effect.fnUntraced(function* (error?: StorageError) {
+    if ((yield* Ref.getAndSet(isFailing, error !== undefined)) !== (error !== undefined)) {
+      yield* error === undefined ? Effect.logInfo("the disk works again") : Effect.logError(error.text)
+    }
+  })
 
-  return {
-    open: Effect.fnUntraced(
-      function* (name, record, fold) {
-        const openFile = (listing?: LogFile.Listing) =>
-          LogFile.open(path, name, record, fold, {
-            ...listing,
-            claims: fold === undefined ? new Set() : claims,
-            exclusively: (open) => (fold === undefined ? open : holding(folds, name, open)),
-            report
-          })
-        // The list is read on first use, so a node that stores nothing leaves its disk alone.
-        const keeper = node && (yield* Scope.provide(node.keeperOf(path), scope))
-        return yield* keeper?.list(name, fold, openFile) ?? openFile()
-      },
-      Effect.provideService(FileSystem.FileSystem, fileSystem)
-    )
-  }
+  const openLog: Folder["open"] = Effect.fnUntraced(function* (name, record, fold) {
+    const openFile = (noteWrites: LogFile.Owner["noteWrites"]) =>
+      LogFile.open(path, name, record, fold, {
+        noteWrites,
+        report,
+        claims: fold === undefined ? new Set() : claims,
+        exclusively: (open) => (fold === undefined ? open : holding(folds, name, open))
+      })
+    // The list is read on first use, so a node that stores nothing leaves its disk alone.
+    const keeper = node && (yield* Scope.provide(node.keeperOf(path), scope))
+    return yield* keeper?.list(name, fold, openFile) ?? openFile(Effect.void)
+  }, onDisk)
+
+  return { open: openLog }
 })
 
 /** Opens a fold's log, and holds its name until the scope closes. Two folds in one log would mix their items. */

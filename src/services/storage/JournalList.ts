@@ -1,10 +1,11 @@
 /**
- * The file `journals.json`, which lists the logs in a node's folder. A start reads it to notice a renamed fold, and
- * other processes read it to learn what the folder holds. Only `JournalKeeper` writes it.
+ * The file `journals.json`, which lists the logs in a node's folder. A start reads it to notice a renamed or lost
+ * journal, and other processes read it to learn what the folder holds. Only `JournalKeeper` writes it.
  */
 import { Effect, FileSystem, Option, Schema } from "effect"
 import { explain } from "../../protocol/Text.ts"
 import { replaceFile } from "./FileWrites.ts"
+import * as LogReader from "./LogReader.ts"
 import { StorageError } from "./StorageError.ts"
 import * as StoredFormat from "./StoredFormat.ts"
 
@@ -60,6 +61,22 @@ const Header = Schema.fromJsonString(Schema.Struct({ format: StoredFormat.Stored
 
 const Content = Schema.fromJsonString(JournalList)
 
+/** The names of the listed journals whose writes are gone: the file is missing, or it lacks its header. */
+export const lostIn = Effect.fnUntraced(function* (folder: string, { journals }: JournalList) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const isLost = Effect.fnUntraced(function* ({ kind, name }: Entry) {
+    const path = `${folder}/${name}.log`
+    // The first releases wrote no header. A log gets its header when it is opened.
+    const lacksHeader = ({ format, records }: LogReader.Contents) => !format && (kind !== "unknown" || !records.length)
+    return !(yield* fileSystem.exists(path)) || Option.exists(yield* LogReader.readIfLog(path, 1), lacksHeader)
+  })
+  const written = journals.filter(({ hasWrites, kind }) => hasWrites && kind !== "log")
+  return (yield* Effect.filter(written, isLost)).map(({ name }) => name)
+})
+
+/** The file by which an operator says that the writes of a journal are given up on purpose. */
+export const markOf = (folder: string, name: string): string => `${folder}/${name}.dropped`
+
 /** The list with this entry, in place of an entry of the same name. */
 export const withEntry = (list: JournalList, entry: Entry): JournalList => ({
   ...list,
@@ -68,14 +85,14 @@ export const withEntry = (list: JournalList, entry: Entry): JournalList => ({
   )
 })
 
-/** The list after a start that has opened these logs was accepted. */
-export const accepted = (list: JournalList, opened: ReadonlySet<string>): JournalList => ({
+/** The list after a start that has opened these logs was accepted. It forgets the other logs that are lost. */
+export const accepted = (list: JournalList, opened: ReadonlySet<string>, lost: ReadonlyArray<string>): JournalList => ({
   ...list,
-  journals: list.journals.map((entry) => ({
-    ...entry,
-    isOpenedAtStart: opened.has(entry.name),
-    isNew: entry.isNew && !opened.has(entry.name)
-  }))
+  journals: list.journals.flatMap(({ hasWrites, isNew, kind, name }) => {
+    const isOpenedAtStart = opened.has(name)
+    const isKept = isOpenedAtStart || !lost.includes(name)
+    return isKept ? { name, kind, hasWrites, isOpenedAtStart, isNew: isNew && !isOpenedAtStart } : []
+  })
 })
 
 /** The names of the folds that a start has created, and of those with writes that only the start before it opened. */

@@ -1,5 +1,6 @@
 /** Reads the file of a log in pieces, because Node refuses to read more than 2 GiB at once. */
 import { Bytes, Effect, FileSystem, Option, type PlatformError, Result, type Schema, Stream } from "effect"
+import { codeOf } from "./Files.ts"
 import * as LogFormat from "./LogFormat.ts"
 import { StorageError } from "./StorageError.ts"
 import * as StoredFormat from "./StoredFormat.ts"
@@ -34,6 +35,19 @@ export const read = Effect.fnUntraced(function* (
   const problem = contents.format && StoredFormat.refusal(LogFormat.format, contents.format)
   return problem === undefined ? contents : yield* new StorageError({ text: `${path}: ${problem}` })
 })
+
+/** Like {@link read}, but None for a file that is no intact log, such as a program's `debug.log`, or a folder. */
+export const readIfLog = (
+  path: string,
+  enoughBytes: number
+): Effect.Effect<Option.Option<Contents>, PlatformError.PlatformError, FileSystem.FileSystem> =>
+  Effect.asSome(read(path, enoughBytes)).pipe(
+    Effect.catch((error) =>
+      error._tag === "StorageError" || error.reason._tag === "NotFound" || codeOf(error.reason.cause) === "EISDIR"
+        ? Effect.succeedNone
+        : Effect.fail(error)
+    )
+  )
 
 const pieceBytes = 2 ** 20
 

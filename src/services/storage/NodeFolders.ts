@@ -1,5 +1,5 @@
 /** What the folders of one node share: its heap, and its start. A node's layer may open folders of its own. */
-import { Context, Effect, type FileSystem, HashMap, Option, Ref, type Scope, Semaphore } from "effect"
+import { Context, Effect, HashMap, Option, Ref, Semaphore } from "effect"
 import * as JournalKeeper from "./JournalKeeper.ts"
 import type { Claim } from "./LogCapacity.ts"
 import type { StorageError } from "./StorageError.ts"
@@ -10,9 +10,7 @@ export class NodeFolders extends Context.Service<
     /** The claims of the node's open journals. The set is not in a `Ref`, because journals read it within a step. */
     readonly claims: Set<Claim>
     /** The keeper of a folder's list. All storages of the node in that folder share the keeper of the first one. */
-    keeperOf(
-      path: string
-    ): Effect.Effect<JournalKeeper.JournalKeeper, StorageError, FileSystem.FileSystem | Scope.Scope>
+    keeperOf(path: string): ReturnType<typeof JournalKeeper.make>
     /** Accepts or refuses the node's start, in each folder that is in use. */
     readonly endStart: Effect.Effect<void, StorageError>
   }

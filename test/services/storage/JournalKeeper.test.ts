@@ -1,7 +1,7 @@
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs"
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer, Logger, Option, PlatformError, Schedule, Schema } from "effect"
+import { Effect, FileSystem, Layer, Logger, Option, PlatformError, Schedule, Schema, Stream } from "effect"
 import { Durability, Folded, Rpc, Rpcs, Storage, StorageOfNode } from "../../../src/index.ts"
 import { Raft } from "../../../src/raft.ts"
 import { Flush, Replicated, Topology } from "../../../src/replication.ts"
@@ -46,13 +46,14 @@ const service = (open, names, atStart = (_takes) => Effect.void) =>
   )
 
 /** Runs a node in a folder, and stops it again. Returns the text of a refused start, or else the result of `use`. */
-const runIn = (folder, behaviour, use = (_node) => Effect.succeed("started")) =>
+const runIn = (folder, behaviour, use = (_node) => Effect.succeed("started"), nodeIds = ["n1"]) =>
   Effect.gen(function* () {
     const storage = Layer.provide(
       Storage.layer(folder),
       Layer.succeed(FileSystem.FileSystem, yield* FileSystem.FileSystem)
     )
     const node = yield* TestNode.run(behaviour, {
+      nodeIds,
       onFailure: () => Effect.void,
       settings: Layer.mergeAll(
         Logger.layer([]),
@@ -157,6 +158,113 @@ layer(NodeFileSystem.layer, { excludeTestServices: true })("a start with a renam
       assert.strictEqual(yield* runIn(folder, local("new"), take("new")), 2)
       assert.sameMembers(readdirSync(folder), ["journals.json", "new.log", "old.log"])
       assert.strictEqual(yield* runIn(folder, local("old"), take("old")), 2)
+    })
+  )
+})
+
+const losses = {
+  removed: (file) => rmSync(file),
+  emptied: (file) => writeFileSync(file, ""),
+  zeroed: (file) => writeFileSync(file, Buffer.alloc(readFileSync(file).length)),
+  "robbed of its first line": (file) => writeFileSync(file, readFileSync(file, "utf8").replace(/.*\n/, ""))
+}
+
+const lossOfOld = /old\.log had writes, but is missing or lacks its header.* create the empty file .*\/old\.dropped$/
+
+layer(NodeFileSystem.layer, { excludeTestServices: true })("a start with a lost journal", (it) => {
+  for (const [kind, open] of Object.entries(kinds)) {
+    it.effect.each(Object.keys(losses))(`is refused until a mark allows it, if a ${kind} fold's file was %s`, (loss) =>
+      Effect.gen(function* () {
+        const folder = yield* usedFolder(open)
+        losses[loss](`${folder}/old.log`)
+        const before = filesIn(folder)
+        for (const names of [["old"], ["first", "old"], ["new"], ["old"]]) {
+          assert.match(yield* runIn(folder, service(open, names)), lossOfOld)
+          assert.deepStrictEqual(filesIn(folder), before)
+        }
+        rmSync(`${folder}/old.log`, { force: true })
+        writeFileSync(`${folder}/old.dropped`, "")
+        assert.strictEqual(yield* runIn(folder, service(open, ["old"]), take("old")), 1)
+        assert.sameMembers(readdirSync(folder), ["journals.json", "old.log"])
+      })
+    )
+  }
+
+  it.effect("is refused after a mistyped renaming, and continues once the name is right", () =>
+    Effect.gen(function* () {
+      const folder = yield* usedFolder()
+      renameSync(`${folder}/old.log`, `${folder}/nwe.log`)
+      const before = filesIn(folder)
+      assert.match(yield* runIn(folder, local("new")), lossOfOld)
+      assert.deepStrictEqual(filesIn(folder), before)
+      renameSync(`${folder}/nwe.log`, `${folder}/new.log`)
+      assert.strictEqual(yield* runIn(folder, local("new", "added"), take("new")), 2)
+    })
+  )
+
+  it.effect("continues with a renamed file that replaces the journal of a failed attempt", () =>
+    Effect.gen(function* () {
+      const folder = yield* usedFolder()
+      yield* runIn(
+        folder,
+        service(kinds.local, ["new"], () => Effect.fail("not ready"))
+      )
+      renameSync(`${folder}/old.log`, `${folder}/new.log`)
+      assert.strictEqual(yield* runIn(folder, local("new"), take("new")), 2)
+    })
+  )
+
+  it.effect("is refused even if the layer catches the error of that journal", () =>
+    Effect.gen(function* () {
+      const folder = yield* usedFolder()
+      rmSync(`${folder}/old.log`)
+      assert.match(yield* runIn(folder, Layer.effectDiscard(Effect.ignore(kinds.local("old")))), lossOfOld)
+    })
+  )
+
+  it.effect.each([
+    [["kept"], ["kept", "added"]],
+    [["kept"], ["kept", "old"]]
+  ])("is accepted if its fold is dropped, and so are later versions (%#)", (versions) =>
+    Effect.gen(function* () {
+      const folder = yield* newFolder
+      yield* runIn(folder, local("kept", "old"), take("old"))
+      rmSync(`${folder}/old.log`)
+      for (const names of versions) {
+        assert.strictEqual(yield* runIn(folder, local(...names)), "started")
+      }
+    })
+  )
+
+  it.effect("is accepted for a replica with peers, which can give its items back", () =>
+    Effect.gen(function* () {
+      const [folder, replica] = [yield* newFolder, service(kinds.replica, ["old"])]
+      yield* runIn(folder, replica, take("old"), ["n1", "n2"])
+      rmSync(`${folder}/old.log`)
+      assert.strictEqual(yield* runIn(folder, replica, undefined, ["n1", "n2"]), "started")
+    })
+  )
+
+  it.effect("is not that of a fold whose log was compacted to nothing", () =>
+    Effect.gen(function* () {
+      const folder = yield* usedFolder()
+      const compact = Effect.flatMap(
+        Storage.use(({ open }) => open("old", Schema.Int)),
+        ({ log }) => log.replace([])
+      )
+      yield* compact.pipe(Effect.scoped, Effect.provide(Storage.layer(folder)))
+      assert.strictEqual(yield* runIn(folder, local("old"), take("old")), 1)
+    })
+  )
+
+  it.effect("is not assumed if a journal cannot be read", () =>
+    Effect.gen(function* () {
+      const [folder, real] = [yield* usedFolder(), yield* FileSystem.FileSystem]
+      rmSync(`${folder}/journals.json`)
+      const denied = PlatformError.systemError({ _tag: "PermissionDenied", module: "FileSystem", method: "open" })
+      const stream = (path) => (path.endsWith("old.log") ? Stream.fail(denied) : real.stream(path))
+      const start = Effect.provideService(runIn(folder, local("new")), FileSystem.FileSystem, { ...real, stream })
+      assert.match(yield* start, /PermissionDenied/)
     })
   )
 })

@@ -1,11 +1,12 @@
 /** Reads the side files, the keys on the server and the journals that releases before 0.13.0 stored for a node. */
-import { Effect, type FileSystem, Option, Schema } from "effect"
+import { Effect, type FileSystem, Option, type PlatformError, Schema } from "effect"
 import * as Os from "node:os"
 import { dirname, resolve } from "node:path"
-import { textOf } from "../../../src/services/storage/Files.ts"
+import { textOf } from "../../data/FoundFiles.ts"
 import * as LogReader from "../../../src/services/storage/LogReader.ts"
 import * as Bucket from "../../nats/Bucket.ts"
 import * as NatsCluster from "../../nats/NatsCluster.ts"
+import { CannotRun } from "../../plan/CannotRun.ts"
 import type { NodeRecord } from "./NodeRecord.ts"
 
 /** All starts of a node under earlier releases count as one start, which has this id. */
@@ -34,7 +35,10 @@ export const recordOfFolder = Effect.fnUntraced(function* (
   const { count, hasKind, id, record } = yield* recordOnServer(cluster, node)
   // A folder of 0.10.13 names no place, and a crash may have emptied a file.
   const read = (name: string) => Effect.map(textOf(`${folder}/${name}`), (text) => Option.getOrNull(text) || undefined)
-  const [named, counted, created] = yield* Effect.all([read("place"), read("starts"), read("cluster")])
+  const [named, counted, created] = yield* Effect.mapError(
+    Effect.all([read("place"), read("starts"), read("cluster")]),
+    CannotRun.because
+  )
   const [countedFor, starts] = counted?.split(" ") ?? []
   const isAhead = countedFor === id && Number(starts) > count
   const isInPlace = [placeOf(folder), named ?? record?.place].includes(record?.place)
@@ -52,14 +56,21 @@ const ofOtherCluster = { servers: [], origin: null, place: "", kind: "local", ha
 export const placeOf = (folder: string): string => `${Os.hostname()}:${resolve(dirname(folder))}`
 
 /** The servers of the cluster that has this default directory. */
-export const serversOf = (directory: string): Effect.Effect<ReadonlyArray<string>, never, FileSystem.FileSystem> =>
+export const serversOf = (
+  directory: string
+): Effect.Effect<ReadonlyArray<string>, PlatformError.PlatformError, FileSystem.FileSystem> =>
   Effect.map(textOf(`${directory}/servers`), (text) => Option.getOrElse(text, () => "").split(","))
 
 /** Tells a journal's kind by its first records. A bridged program may also write other files, which have no kind. */
-export const inspect = Effect.fnUntraced(function* (
+export const inspect = (
   path: string
-): Effect.fn.Return<Pick<NodeRecord, "hasWrites" | "kind">, unknown, FileSystem.FileSystem> {
-  const { goodBytes, records } = yield* LogReader.read(path, enoughBytes)
+): Effect.Effect<
+  Option.Option<Pick<NodeRecord, "hasWrites" | "kind">>,
+  PlatformError.PlatformError,
+  FileSystem.FileSystem
+> => Effect.map(LogReader.readIfLog(path, enoughBytes), Option.map(summaryOf))
+
+const summaryOf = ({ goodBytes, records }: LogReader.Contents): Pick<NodeRecord, "hasWrites" | "kind"> => {
   const isLong = goodBytes >= enoughBytes
   if (records.some(isOfRaft)) {
     return { kind: "raft", hasWrites: isLong || records.some(hasCommand) }
@@ -68,7 +79,7 @@ export const inspect = Effect.fnUntraced(function* (
   return records.length === 0 || records.some(isOfReplica)
     ? { kind: "replica", hasWrites: isLong || records.some(hasItem) }
     : { kind: "local", hasWrites: true }
-}, Effect.option)
+}
 
 /** Without writes, a journal never gets this long. */
 const enoughBytes = 1 << 20

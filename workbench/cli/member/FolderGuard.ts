@@ -80,6 +80,7 @@ export const make = Effect.fnUntraced(function* (
     if (journals?.hasWrites && (journals.kind !== "replica" || !isKnown)) {
       yield* ClusterUse.recordFolder(cluster, path)
     }
+    yield* facts.folder.isMarked ? NodeFolder.dropLostJournals(path) : Effect.void
     const start = { id: owner, progress: 0 }
     const fixed = { cluster: id, servers, origin, place: EarlierReleases.placeOf(path) }
 

@@ -35,7 +35,10 @@ export const make = Effect.fnUntraced(function* ({ candidate, cluster, node }: M
   const { nodes } = yield* retryWhileAway(NatsCluster.join(cluster, candidate))
   const directory = dataDir ?? (yield* retryWhileAway(DefaultDataDirectory.open(cluster, server)))
   // A test gives each node an empty folder for a while, which is no move.
-  if (yield* ClusterUse.isTested) {
+  if (
+    (yield* ClusterUse.isTested) ||
+    (dataDir === undefined && (yield* DefaultDataDirectory.isOutOfReach(directory)))
+  ) {
     return { ...unguarded, directory }
   }
   const guard = yield* retryWhileAway(FolderGuard.make(cluster, nodes, directory, server))

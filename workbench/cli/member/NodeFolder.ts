@@ -2,7 +2,7 @@
 import { Effect, FileSystem, Option, Schema } from "effect"
 import { explain } from "../../../src/protocol/Text.ts"
 import { replaceFile } from "../../../src/services/storage/FileWrites.ts"
-import { textOf } from "../../../src/services/storage/Files.ts"
+import { namesIn, textOf } from "../../data/FoundFiles.ts"
 import * as JournalList from "../../../src/services/storage/JournalList.ts"
 import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import type { Folder } from "./Admission.ts"
@@ -12,14 +12,14 @@ import { Kind, type NodeRecord, Stored } from "./NodeRecord.ts"
 /** Reads a folder, which need not exist, and changes nothing. */
 export const read = Effect.fnUntraced(function* (
   path: string
-): Effect.fn.Return<Folder & { readonly hasLogs: boolean }, CannotRun, FileSystem.FileSystem> {
+): Effect.fn.Return<Folder & { readonly hasLogs: boolean }, { readonly message: string }, FileSystem.FileSystem> {
   const names = yield* namesIn(path)
   const logs = names.filter((name) => name.endsWith(".log"))
   const folder = { path, isMarked: names.includes("replaced"), hasLogs: logs.length > 0 }
   if (!folder.hasLogs) {
     return { ...folder, record: undefined, journals: undefined }
   }
-  const list = Option.getOrUndefined(yield* Effect.mapError(JournalList.read(path), CannotRun.because))
+  const list = Option.getOrUndefined(yield* JournalList.read(path))
   const all = (yield* Effect.forEach(logs, (log) => {
     const { hasWrites = false, kind = "unknown" } = list?.journals.find(({ name }) => `${name}.log` === log) ?? {}
     return kind === "unknown"
@@ -38,15 +38,19 @@ export const read = Effect.fnUntraced(function* (
         : record,
     journals: kind && { kind, progress, hasWrites: all.some(({ hasWrites }) => hasWrites) }
   }
-})
+}, Effect.mapError(CannotRun.because))
 
 /** Stores a record in a folder, synced and atomically. */
 export const write = (path: string, record: NodeRecord) =>
   replaceFile(`${path}/node.json`, `${Schema.encodeSync(Text)(record)}\n`)
 
-/** The names in a folder. A folder that cannot be read has none. */
-export const namesIn = (path: string): Effect.Effect<ReadonlyArray<string>, never, FileSystem.FileSystem> =>
-  FileSystem.FileSystem.use((fileSystem) => Effect.orElseSucceed(fileSystem.readDirectory(path), () => []))
+/** Lets the node start without the journals that its folder has lost. The mark `replaced` is gone by then. */
+export const dropLostJournals = Effect.fnUntraced(function* (path: string) {
+  const list = yield* JournalList.read(path)
+  for (const name of Option.isSome(list) ? yield* JournalList.lostIn(path, list.value) : []) {
+    yield* replaceFile(JournalList.markOf(path, name), "")
+  }
+}, Effect.mapError(CannotRun.because))
 
 const readRecord = Effect.fnUntraced(function* (path: string) {
   const text = yield* textOf(`${path}/node.json`)

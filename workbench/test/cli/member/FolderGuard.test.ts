@@ -1,7 +1,7 @@
-import { mkdirSync, rmSync, writeFileSync } from "node:fs"
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
+import { Effect, FileSystem, Layer, PlatformError } from "effect"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as JournalList from "../../../../src/services/storage/JournalList.ts"
 import * as FolderGuard from "../../../cli/member/FolderGuard.ts"
@@ -43,6 +43,25 @@ describe.skipIf(!NatsServer.isInstalled)("the guard of a folder", () => {
         readFileString: (path) => Effect.tap(fileSystem.readFileString(path), () => advance)
       })
       assert.deepInclude(admitted, { _tag: "Start", isKnown: true })
+    }).pipe(Effect.scoped, Effect.provide(services))
+  )
+
+  it.live.each(["readDirectory", "readFileString"] as const)("reports a missing permission of %s as itself", (method) =>
+    Effect.gen(function* () {
+      const { fileSystem, guard } = yield* running
+      const denied = PlatformError.systemError({ _tag: "PermissionDenied", module: "FileSystem", method })
+      const read = (path: string) => (path.endsWith("journals.json") ? fileSystem[method](path) : Effect.fail(denied))
+      const admit = Effect.provideService(guard.admit(n0), FileSystem.FileSystem, { ...fileSystem, [method]: read })
+      assert.include((yield* Effect.flip(admit)).message, "PermissionDenied")
+    }).pipe(Effect.scoped, Effect.provide(services))
+  )
+
+  it.live.each([true, false])("gives up a lost journal only in a marked folder: %s", (isMarked) =>
+    Effect.gen(function* () {
+      const { folder, guard } = yield* running
+      mkdirSync(`${folder}/${isMarked ? "replaced" : "other"}`)
+      yield* guard.begin({ node: n0, owner: "second", isHeld: () => true } as Lease.Lease)
+      assert.strictEqual(existsSync(`${folder}/values.dropped`), isMarked)
     }).pipe(Effect.scoped, Effect.provide(services))
   )
 
