@@ -1,38 +1,31 @@
 /**
- * Reads the log entries in which a node on our own library reports a defect, or a handler's mistaken result. Every
- * runner has a node's log, so all runners find these entries in the same way.
+ * Reads the log entries in which a node on our own library reports a defect, a handler's mistaken result, or a message
+ * without a handler. Every runner has a node's log, so all runners find these entries in the same way.
  */
 import { Order } from "effect"
 import { truncate } from "./DisplayText.ts"
 import { ownPlace } from "./StackFrames.ts"
+import { phrases } from "./Troubles.ts"
 
 /** Remarks on the logs of a run: the earliest defect by the nodes' own clocks, and each mistaken result once. */
 export const remarks = (logs: Readonly<Record<string, ReadonlyArray<string>>>): ReadonlyArray<string> => {
   const defects = Object.entries(logs).flatMap(([node, log]) => {
     const entry = log.find((line) => defectEntry.test(line))
-    return entry === undefined ? [] : { time: entry.split(" ", 1)[0]!, text: `${node}${hadDefect}${readable(entry)}` }
+    return entry === undefined
+      ? []
+      : { time: entry.split(" ", 1)[0]!, text: `${node}${phrases.defect}${readable(entry)}` }
   })
   const earliest = defects.toSorted((left, right) => Order.String(left.time, right.time)).slice(0, 1)
   const mistakes = Object.values(logs).flatMap((log) => log.flatMap((line) => mistakeEntry.exec(line)?.[1] ?? []))
   return [...earliest.map(({ text }) => text), ...new Set(mistakes)]
 }
 
-/** Whether a text has one of these {@link remarks}. They name a likely cause, so they are printed first. */
-export const isRemark = (text: string): boolean => text.includes(hadDefect) || text.includes(repliedOk)
+/** The types of the messages that a node has refused for lack of a handler, on our library or one of `glomers init`. */
+export const unhandledTypes = (log: ReadonlyArray<string>): ReadonlyArray<string> =>
+  log.flatMap((line) => (unhandledEntry.exec(line) ?? unhandledInTemplate.exec(line))?.[1] ?? [])
 
-/** Makes a filter for many runs. It passes only these {@link remarks}: one defect, and each mistaken result once. */
-export const makeIsNew = (): ((remark: string) => boolean) => {
-  const seen = new Set<string>()
-  return (remark) => {
-    // The node and the values in an exception vary with the seed.
-    const kind = remark.includes(hadDefect) ? hadDefect : remark
-    if (!isRemark(remark) || seen.has(kind)) {
-      return false
-    }
-    seen.add(kind)
-    return true
-  }
-}
+/** Whether a program has logged that its layer is slow to build. */
+export const hasSlowLayer = (log: ReadonlyArray<string>): boolean => log.some((line) => slowLayerEntry.test(line))
 
 /**
  * Shortens an entry about a defect to its place, its exception, and its handler or timer, as in
@@ -77,9 +70,6 @@ const unescaped = (text: string): string =>
 const maxErrors = 4
 const maxLength = 300
 
-const hadDefect = " had a defect: "
-const repliedOk = " replied ok, but returned "
-
 /** The pattern of an entry in Effect's `logfmt`. It is anchored and bounded, because a node may log any long text. */
 const entryOf = (rest: string): RegExp =>
   new RegExp(String.raw`^timestamp=\S+ level=\w+ (?:fiber=\S+ )?message=${rest}`)
@@ -96,4 +86,11 @@ const defectEntry = entryOf(String.raw`(?:${defectMessages.join("|")}) cause="(?
 /** Effect's `runMain` logs the error that ends a process in another format, with each frame in a line of its own. */
 const finalErrorPrefix = /^\[[\d:.]{12}\] ERROR \(#\d+\): /
 
-const mistakeEntry = entryOf(`"(The handler of [^"]{1,200}${repliedOk}[^"]{1,200})"`)
+const mistakeEntry = entryOf(`"(The handler of [^"]{1,200}${phrases.mistakenResult}[^"]{1,200})"`)
+
+const slowLayerEntry = entryOf('"The layer is still being built')
+
+const unhandledEntry = entryOf('"Refused a message" message="no handler for ([^"]{1,200})"')
+
+/** Go begins a line of its log with the date and the time. */
+const unhandledInTemplate = /^(?:[\d/: ]{20})?(\S{1,200}): error 10: \1 is not supported$/

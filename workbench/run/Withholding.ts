@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import { NodeId } from "../../src/protocol/NodeId.ts"
-import { found } from "../checkers/findings/Finding.ts"
+import { first, found } from "../checkers/findings/Finding.ts"
 import type { CheckerResults, CheckOptions, Verdict } from "../checkers/Verdict.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
 import { failureOf, type NodeFailed } from "../world/hosts/NodeFailed.ts"
@@ -20,14 +20,17 @@ interface Result extends Pick<Verdict, "anomalies" | "warnings"> {
 
 type Run = readonly [workload: AnyWorkload, options: CheckOptions, record: TestRecord]
 
-/** Replaces the problems of a doubtful result by the failure of a node. */
-export const withhold = <A extends Result>(result: A, ...run: Run): A => {
+/** Replaces the problems of a doubtful result by the failure of a node, and keeps the main problem for its proof. */
+export const withhold = <A extends Result>(result: A, strict: boolean, ...run: Run): A => {
   const reason = result.valid ? undefined : doubtOf(...run)?.(result)
   if (reason === undefined) {
     return result
   }
   const failure = found({ kind: "node-failed", ...reason, log: [], isWithheld: true })
-  return { ...result, results: { ...result.results, validity: "unknown" }, anomalies: [failure], warnings: [] }
+  const deciding = first({ ...result, strict })
+  const withheld = [...result.anomalies, ...result.warnings].filter(({ name }) => name === deciding?.name)
+  const results = { ...result.results, validity: "unknown" }
+  return { ...result, results, anomalies: [failure], warnings: [], withheld }
 }
 
 /** Fails if the verdict of a run is withheld. A run without a doubt is not judged here. */

@@ -5,7 +5,7 @@
  */
 import { Clock, Effect, Record, Schema } from "effect"
 import type { Quantiles } from "../checkers/Latency.ts"
-import * as LibraryLog from "../data/LibraryLog.ts"
+import * as Troubles from "../data/Troubles.ts"
 import * as EvidenceText from "../explain/EvidenceText.ts"
 import * as ReportTable from "../plan/ReportTable.ts"
 import { isSimulated, type TestPlan, withSeed } from "../plan/TestPlan.ts"
@@ -216,7 +216,7 @@ export const Failing = Schema.Struct({
 })
 export interface Failing extends Schema.Schema.Type<typeof Failing> {}
 
-/** A remark on a defect or a mistake that a node has survived in a valid run. */
+/** A remark on one of the `Troubles` of a valid run. */
 const Survived = Schema.Struct({ seed: Schema.Int, remark: Schema.String })
 export interface Survived extends Schema.Schema.Type<typeof Survived> {}
 
@@ -245,7 +245,7 @@ export const countSeeds = Effect.fn("countSeeds")(function* (
   let tally = none
   const failing: Array<Failing> = []
   const survived: Array<Survived> = []
-  const isNewRemark = LibraryLog.makeIsNew()
+  const isNewRemark = Troubles.makeIsNew()
   for (let seed = first; seed <= last; seed++) {
     onSeed?.(seed)
     const outcome = yield* runSeed(withSeed(plan, seed))

@@ -1,5 +1,5 @@
 /** `--bin` and `--simulated`: the program that nodes run, and whether it runs in simulated time. */
-import { Console, Effect, Exit, Option } from "effect"
+import { Console, Effect, Option } from "effect"
 import { type Command, Flag } from "effect/cli"
 import type { Nodes, ProgramNodes } from "../../plan/TestPlan.ts"
 import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
@@ -57,8 +57,8 @@ export const nodesOf = Effect.fnUntraced(function* (
 /** Suggests `--simulated` for a program that could run in simulated time unchanged. */
 export const suggestSimulation = Effect.fnUntraced(function* ({ bin, simulated }: ProgramFlags) {
   if (Option.isSome(bin) && !simulated) {
-    const { check, kindOf } = yield* loadProgramFile
-    yield* kindOf(bin.value) === "javascript" && Exit.isSuccess(yield* Effect.exit(check(bin.value)))
+    const { isForNode } = yield* loadProgramFile
+    yield* isForNode(bin.value)
       ? Console.error(`glomers: ${bin.value} runs as processes, in real time; --simulated runs it in simulated time`)
       : Effect.void
   }

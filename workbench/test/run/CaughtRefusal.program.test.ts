@@ -150,3 +150,20 @@ it.live("glomers test exits with 2 if a run fails after a refused call, and stor
     assert.match(checked.stderr, /^glomers: challenge 1, seed \d+: no verdict\n.*Atomics\.wait .* no verdict/)
   }).pipe(Effect.provide(NodeServices.layer))
 )
+
+/** A node that probes a missing member, and gets only its second echo wrong. */
+const wrongOnce = () =>
+  write({ "node.mjs": nodeOf(`++count === 2 ? "wrong" : echo`, "let count = 0; void process.report") })
+
+it.live("a withheld verdict shows the steps of its proof, and so does its stored run", () =>
+  Effect.gen(function* () {
+    const out = yield* temporaryDirectory
+    const flags = ["--bin", wrongOnce(), "--simulated", "--time-limit", "5", "--out", out]
+    const tested = yield* withoutThreads(out)(invoke(["test", "1", ...flags]))
+    const checked = yield* invoke(["check", `${out}/latest`])
+    assert.deepStrictEqual([tested.code, checked.code], [2, 2])
+    for (const { stderr } of [tested, checked]) {
+      assert.match(stderr, /no verdict[^]*✗ .* echo .*"wrong"[^]*The checker found wrong-echo: /)
+    }
+  }).pipe(Effect.provide(NodeServices.layer))
+)

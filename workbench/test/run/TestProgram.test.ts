@@ -324,7 +324,11 @@ describe("TestProgram", () => {
       const stuck = Layer.effectDiscard(Effect.andThen(Effect.logInfo("still looking for my keys"), Effect.never))
       const error = yield* Effect.flip(run(stuck, echo))
       assert.strictEqual(error._tag, "NodeFailed")
-      assert.strictEqual(error.message, "n0 did not answer init: no reply to init from n0 within 10s")
+      assert.strictEqual(
+        error.message,
+        "n0 did not answer init: no reply to init from n0 within 10s; it is still building its layer, and answers only " +
+          "afterwards. Does the layer wait for something that never happens, or run a loop without Effect.forkScoped?"
+      )
       assert.match("log" in error ? error.log.join() : "", /still looking for my keys/)
     })
   )

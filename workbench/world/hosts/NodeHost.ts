@@ -53,6 +53,9 @@ export interface RunningNode {
 
   /** Describes missing or incomplete output, as the end of a sentence about the node. Only for programs. */
   readonly complaint?: Effect.Effect<string | undefined>
+
+  /** Whether the node has received `init`, and is still building its layer. Only for layers. */
+  readonly isBuildingLayer?: Effect.Effect<boolean>
 }
 
 /**

@@ -5,7 +5,7 @@
  * stored. A few more are printed with the command that repeats them.
  */
 import { Console, Effect, FiberSet, Path, Semaphore } from "effect"
-import * as LibraryLog from "../../../data/LibraryLog.ts"
+import * as Troubles from "../../../data/Troubles.ts"
 import * as FailureText from "../../../plan/FailureText.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
 import { withSeed } from "../../../plan/TestPlan.ts"
@@ -71,10 +71,10 @@ export const make = Effect.fn("FailureExamples.make")(function* (
     }
   })
 
-  const isNew = LibraryLog.makeIsNew()
+  const isNew = Troubles.makeIsNew()
 
   return {
-    /** Prints a defect or a mistake of a valid run, once for the whole sweep. */
+    /** Prints a trouble of a valid run, once for the whole sweep. */
     addSurvived: ({ remark, seed }: Survived) =>
       Effect.suspend(() =>
         isNew(remark) ? print(`${titleOf(seed)}: valid\n  note: ${remark}\n  Again: ${commandOf(seed)}\n`) : Effect.void

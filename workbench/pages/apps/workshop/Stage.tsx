@@ -5,6 +5,7 @@
 import type { ComponentChildren } from "preact"
 import { useMemo } from "preact/hooks"
 import * as Finding from "../../../checkers/findings/Finding.ts"
+import * as Troubles from "../../../data/Troubles.ts"
 import type { PageData } from "../../data/PageData.ts"
 import { ClusterView } from "../../views/ClusterView.tsx"
 import type { Moment, Said } from "../../data/Moment.ts"
@@ -302,7 +303,11 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
       moment={moment}
       reason={
         isValid ? (
-          <Reason text={`${lead}${healed}${official(run)}${pending}`} question={invitation} />
+          <Reason
+            text={`${lead}${healed}${official(run)}${pending}`}
+            notes={data.summary.remarks?.filter(Troubles.isRemark)}
+            question={invitation}
+          />
         ) : (
           <Reason error={error} text={isExplained ? "" : lead} question={question} />
         )
@@ -357,18 +362,24 @@ const openReport = (data: PageData): void => {
 const hintsOf = (): ReadonlyArray<string> => (Session.isWay.value ? [] : (tasks[Session.place.value.id]?.hints ?? []))
 
 interface ReasonProps {
+  readonly notes?: ReadonlyArray<string> | undefined
   readonly error?: string | undefined
   readonly text: string
   readonly question?: string | undefined
 }
 
-const Reason = ({ error, question, text }: ReasonProps) => (
+const Reason = ({ error, notes = [], question, text }: ReasonProps) => (
   <>
     {error !== undefined && (
       <p>
         <b class="question">{error}</b>
       </p>
     )}
+    {notes.map((note) => (
+      <p key={note}>
+        <b>Note:</b> {note}
+      </p>
+    ))}
     <p>
       {text} {question !== undefined && <b class="question">{question}</b>}
     </p>

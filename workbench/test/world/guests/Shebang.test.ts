@@ -2,8 +2,8 @@ import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as JudgedTest from "../../../run/JudgedTest.ts"
+import { withEvidence } from "../../../run/judgeWithEvidence.ts"
 import * as Simulation from "../../../run/Simulation.ts"
-import * as ProgramFile from "../../../world/guests/ProgramFile.ts"
 import { nodeOf, removeAll, write } from "../../support/world/guests/programs.ts"
 
 afterAll(removeAll)
@@ -18,7 +18,12 @@ const ask = (program: string) =>
 
 const test = (program: string) => JudgedTest.run({ program }, { workload: "echo", nodeCount: 1, timeLimit: "1 second" })
 
-const refusalOf = (program: string) => Effect.map(Effect.flip(ProgramFile.check(program)), ({ message }) => message)
+/** Whether a run is valid, and its remarks. */
+const outcomeOf = (program: string) =>
+  Effect.map(test(program), ({ options, record, result, workload }) => [
+    result.valid,
+    ...withEvidence(workload, options, record, result).remarks
+  ])
 
 describe("the #! line of a simulated node in JavaScript", () => {
   it.effect.each([
@@ -27,6 +32,7 @@ describe("the #! line of a simulated node in JavaScript", () => {
     ["/usr/bin/env -S FANOUT=1 NODE_COUNT=2 FANOUT=/a/tsx=é node --no-warnings", "/a/tsx=é"],
     [`/usr/bin/env -S FANOUT="a 'b'" node`, "a 'b'"],
     ["/usr/bin/env -S FANOUT= node", ""],
+    ["/usr/bin/env -S -- FANOUT=#4 node # FANOUT=5", "#4"],
     ["/usr/bin/env -S FANOUT=4 no-such-runtime run --allow-all", "4"]
   ] as const)("sets its variables: %s", ([line, value]) =>
     Effect.map(ask(programOf(line, "node.mjs", "process.env.FANOUT")), (echo) => assert.strictEqual(echo, value))
@@ -36,60 +42,57 @@ describe("the #! line of a simulated node in JavaScript", () => {
     "/usr/bin/node --experimental-strip-types",
     "/usr/bin/env -S node --disable-warning=ExperimentalWarning --enable-source-maps",
     "/usr/bin/env -S node --disable-warning ExperimentalWarning --max_old_space_size=512",
-    `/usr/bin/env -S NODE_ENV=production NODE_OPTIONS="--no-warnings --no-deprecation" nodejs`
-  ])("may have flags that change no result: %s", (line) =>
-    Effect.map(ask(programOf(line, "node.ts")), (echo) => assert.strictEqual(echo, "hi"))
+    `/usr/bin/env -S NODE_ENV=production NODE_OPTIONS="--no-warnings --no-deprecation" nodejs`,
+    "/usr/bin/env -S node --",
+    "/usr/bin/env -S -- node --no-warnings --",
+    "/usr/bin/env -S node # it's not --expose-gc"
+  ])("changes no verdict, and gets no note, if the simulation knows all its words: %s", (line) =>
+    Effect.gen(function* () {
+      assert.deepStrictEqual(yield* outcomeOf(programOf(line, "node.ts")), [true])
+      assert.isFalse((yield* test(programOf(line, "node.ts", `"wrong"`))).result.results.validity)
+    })
   )
 
   it.effect.each([
     ["node --expose-gc", "--expose-gc"],
     ["node --no-warnings --unhandled-rejections=warn", "--unhandled-rejections=warn"],
-    ["node --env-file .env", "--env-file"],
-    ["node -r ./part.js", "./part.js"],
+    ["node --env-file .env", "--env-file .env"],
+    ["node -r ./part.js", "-r ./part.js"],
     ["node ./part.js", "./part.js"],
+    ["node -- ./part.js", "-- ./part.js"],
     ["node FANOUT=4", "FANOUT=4"],
-    ["-u FANOUT node", "-u"],
-    ["NODE_OPTIONS='--no-warnings --expose-gc' node", "--expose-gc"],
+    ["-u FANOUT node", "-u FANOUT"],
+    ["NODE_OPTIONS='--no-warnings --expose-gc' node", "NODE_OPTIONS=--no-warnings --expose-gc"],
     ["TZ=Pacific/Chatham node", "TZ=Pacific/Chatham"],
     ["NODE_PATH=lib node", "NODE_PATH=lib"],
-    ["FANOUT=${PEERS} node", "FANOUT=${PEERS}"]
-  ] as const)("is refused by the word that would have no effect: %s", ([words, word]) =>
-    Effect.map(refusalOf(programOf(`/usr/bin/env -S ${words}`, "node.mjs")), (message) =>
-      assert.include(message, `cannot run in simulated time, as ${word} in its #! line would have no effect`)
-    )
-  )
-
-  it.effect.each([
-    ["/usr/bin/env tsx", "tsx"],
-    ["/usr/bin/env ts-node", "ts-node"],
-    ["/usr/bin/env -S npx -y tsx --no-cache", "tsx"],
-    ["/usr/bin/env -S pnpm exec ts-node-esm", "ts-node-esm"],
-    ["./node_modules/.bin/vite-node", "vite-node"],
-    ["/usr/bin/env -S node --import tsx", "tsx"],
-    ["/usr/bin/env -S node --import=tsx/esm", "tsx"],
-    ["/usr/bin/env -S ts-node --files", "ts-node"],
-    ["/usr/bin/env -S node --loader ts-node/esm --experimental-specifier-resolution=node", "ts-node"]
-  ] as const)("may name a compiler, but then a failure has no verdict, and advises a bundle: %s", ([line, compiler]) =>
+    ["FANOUT=${PEERS} node", "FANOUT=${PEERS}"],
+    ["tsx", "tsx"],
+    ["ts-node --files", "ts-node --files"],
+    ["npx -y tsx --no-cache", "npx -y tsx --no-cache"],
+    ["pnpm exec ts-node-esm", "pnpm exec ts-node-esm"],
+    ["./node_modules/.bin/vite-node", "./node_modules/.bin/vite-node"],
+    ["node --import tsx", "--import tsx"],
+    ["node --import=tsx/esm", "--import=tsx/esm"],
+    ["node --loader ts-node/esm --experimental-specifier-resolution=node", "--loader ts-node/esm"],
+    ["bun", "bun"],
+    ["npx deno run", "npx deno run"],
+    ["no-such-runtime", "no-such-runtime"]
+  ] as const)("gets a note on ignored words if its run is valid, and otherwise no verdict: %s", ([words, ignored]) =>
     Effect.gen(function* () {
-      assert.isTrue((yield* test(programOf(line, "node.ts", "echo as string", `import "./part.js"`))).result.valid)
-      const { message } = yield* Effect.flip(test(programOf(line, "node.ts", `"wrong"`)))
-      assert.match(message, new RegExp(`^n0 ran without ${compiler}, .* no verdict\\. Bundle`))
+      const line = `/usr/bin/env -S ${words}`
+      assert.deepStrictEqual(yield* outcomeOf(programOf(line, "node.ts", "echo as string", `import "./part.js"`)), [
+        true,
+        `Simulated time has ignored ${ignored} in the program's #! line, so a process may behave differently.`
+      ])
+      const { message } = yield* Effect.flip(test(programOf(line, "node.mjs", `"wrong"`)))
+      assert.include(message, `n0 ran without ${ignored}, which simulated time ignores in the line "#!${line}"`)
+      assert.include(message, "so it has no verdict")
     })
   )
 
-  it.effect.each(["/usr/bin/env tsx", "/usr/bin/env -S npx ts-node -T", "/usr/bin/env -S node --import tsx"])(
-    "may still name a compiler in a bundle, which gets every verdict: %s",
-    (line) =>
-      Effect.map(test(programOf(line, "node.mjs", `"wrong"`)), ({ result }) => assert.isFalse(result.results.validity))
-  )
-
-  it.effect.each([
-    `import "./part"`,
-    `import "./part.js"`,
-    `process.getBuiltinModule("module").createRequire(import.meta.url)("./part")`
-  ])("that names a compiler is named after a failure if its JavaScript is no bundle: %s", (before) =>
-    Effect.map(Effect.flip(test(programOf("/usr/bin/env tsx", "node.mjs", `"wrong"`, before))), ({ message }) =>
-      assert.match(message, /n0 ran without tsx, [^]*\. Bundle/)
+  it.effect("is quoted if its program cannot be loaded", () =>
+    Effect.map(Effect.flip(test(programOf("/usr/bin/env tsx", "node.mjs", "echo", `import "./part"`))), ({ message }) =>
+      assert.match(message, /n0 ran without tsx, .*"#!\/usr\/bin\/env tsx"\. .*bundling/)
     )
   )
 })

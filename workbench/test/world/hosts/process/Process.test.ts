@@ -144,6 +144,18 @@ describe("Process", () => {
     })
   )
 
+  it.live("has a last line without a newline in its log, and only once after the node has ended", () =>
+    Effect.gen(function* () {
+      const script = `printf 'read\\nlocking' >&2; read line; printf ... >&2`
+      const { host, init } = yield* make("echo.mjs", "", { bin: "sh", args: ["-c", script] })
+      const node = yield* host.start(n0)
+      yield* logged(node, /(locking)/)
+      assert.deepStrictEqual(yield* node.log, ["read", "locking"])
+      yield* Effect.forkChild(Effect.exit(init(n0)))
+      assert.deepStrictEqual((yield* Effect.flip(node.failure)).log, ["read", "locking..."])
+    })
+  )
+
   it.live("reports a node that prints nothing or an unterminated line, until it prints a full line", () =>
     Effect.gen(function* () {
       const complaint = Effect.fnUntraced(function* (script: string, how: string, until: (text?: string) => boolean) {
