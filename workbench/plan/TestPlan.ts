@@ -29,7 +29,9 @@ export interface LayerNodes extends Schema.Schema.Type<typeof LayerNodes> {}
 export const ProcessNodes = Schema.Struct({
   kind: Schema.Literal("process"),
   bin: Schema.String,
-  args: Schema.Array(Schema.String)
+  args: Schema.Array(Schema.String),
+  /** The working directory of the processes, in a repeat of a test that ran in another folder than the current one. */
+  folder: Schema.optionalKey(Schema.String)
 })
 export interface ProcessNodes extends Schema.Schema.Type<typeof ProcessNodes> {}
 
@@ -52,6 +54,16 @@ export const ClusterNodes = Schema.Struct({
 export interface ClusterNodes extends Schema.Schema.Type<typeof ClusterNodes> {}
 
 export type ProgramNodes = GuestNodes | ProcessNodes
+
+/**
+ * The folder in which a program was tested: its `path` from the folder of the stored run or sweep. If the two folders
+ * have only the root in common, a `digest` of its absolute path is stored instead.
+ */
+export const WorkingFolder = Schema.Union([
+  Schema.Struct({ path: Schema.String }),
+  Schema.Struct({ digest: Schema.String })
+])
+export type WorkingFolder = typeof WorkingFolder.Type
 
 /** The nodes under test. */
 export const Nodes = Schema.Union([LayerNodes, GuestNodes, ProcessNodes, ClusterNodes])

@@ -22,7 +22,7 @@ import {
 } from "../run/Figures.ts"
 import { TestOptions } from "../run/TestOptions.ts"
 import { WorkloadName, workloadNames } from "../workloads/Workloads.ts"
-import { Nodes, seedOf, strategyOf, subject, type TestPlan } from "./TestPlan.ts"
+import { Nodes, seedOf, strategyOf, subject, type TestPlan, WorkingFolder } from "./TestPlan.ts"
 import { counted } from "./Text.ts"
 import { Build, build } from "./Version.ts"
 import { Results } from "../checkers/Composite.ts"
@@ -95,6 +95,8 @@ const schemaOf = <Name extends string>(workload: Name, results: JepsenKeys.Resul
     /** The nodes and options of the run; absent for a saved history and for Maelstrom's runs. */
     nodes: Schema.optionalKey(Nodes),
     options: Schema.optionalKey(TestOptions),
+    /** Only in the stored run of a program, from version 8 on. */
+    workingFolder: Schema.optionalKey(WorkingFolder),
     /** The version of glomers that ran and judged the test. */
     ...Build.fields,
     /** The races that the host cannot find in this program. It is not stored. */
@@ -162,7 +164,7 @@ export const seedFrom = (text: string): number | null =>
   Number.isSafeInteger(Number(text)) && String(Number(text)) === text ? Number(text) : null
 
 /** The format of `results.json`, and of the files beside it. No anomaly of version 6 or earlier `isOverlooked`. */
-export const format: StoredFormat = { name: "run", version: 7, since: "0.11.0" }
+export const format: StoredFormat = { name: "run", version: 8, since: "0.14.0" }
 
 /**
  * Reports without a format may have other names for warnings and anomalies, and lack build, nodes and options.

@@ -41,7 +41,7 @@ export const run = Effect.fn("ProcessTest.run")(function* (
   const watched: TestProgram.TestRecord = {
     ...record,
     watch,
-    hasRealFiles: (yield* Workplace).cwd === undefined,
+    hasRealFiles: (yield* Workplace).isIsolated !== true,
     ...(lacksRaceDetector(program.bin) && { missedRaces: "unreported" })
   }
   return watched

@@ -9,12 +9,13 @@ import type { StoredFormat } from "../../src/services/storage/StoredFormat.ts"
 import { refusalOfText, versioned } from "../data/versioned.ts"
 import { fromText } from "../data/ExactNumber.ts"
 import { type CannotRun, cannotRun } from "../plan/CannotRun.ts"
-import { seedOf, TestPlan } from "../plan/TestPlan.ts"
+import { seedOf, TestPlan, WorkingFolder as Recorded } from "../plan/TestPlan.ts"
 import { Build } from "../plan/Version.ts"
 import * as SeedSet from "../plan/SeedSet.ts"
 import * as Tally from "../search/Tally.ts"
 import { makeUnique } from "./RunFolder.ts"
 import * as TextFile from "./TextFile.ts"
+import * as WorkingFolder from "./WorkingFolder.ts"
 
 /**
  * - `id`: a unique name.
@@ -25,6 +26,7 @@ import * as TextFile from "./TextFile.ts"
  * - `sizes`: the sizes of the ranges that workers run.
  * - `done`: the seeds that are counted in `tally`.
  * - `shown`: the stored run of each finding, as a folder of the store.
+ * - `workingFolder`: only in the stored record of a program, from version 5 on.
  */
 export const SweepRecord = Schema.Struct({
   id: Schema.String,
@@ -37,13 +39,14 @@ export const SweepRecord = Schema.Struct({
   sizes: SeedSet.Sizes,
   done: SeedSet.SeedSet,
   tally: Tally.Tally,
-  shown: Schema.Record(Schema.String, Schema.String)
+  shown: Schema.Record(Schema.String, Schema.String),
+  workingFolder: Schema.optionalKey(Recorded)
 })
 export interface SweepRecord extends Schema.Schema.Type<typeof SweepRecord> {}
 
 export const isComplete = ({ done, seeds }: SweepRecord): boolean => SeedSet.size(done) === SeedSet.size([seeds])
 
-const format: StoredFormat = { name: "sweep", version: 4, since: "0.6.0" }
+const format: StoredFormat = { name: "sweep", version: 5, since: "0.14.0" }
 
 const Line = fromText(versioned(format, SweepRecord))
 
@@ -82,7 +85,9 @@ export const refuseLinks = Effect.fn("SweepRecord.refuseLinks")(function* (
 export const save = Effect.fn("SweepRecord.save")(function* (folder: string, record: SweepRecord) {
   const fileSystem = yield* FileSystem.FileSystem
   const file = `${folder}/${fileName}`
-  yield* fileSystem.writeFileString(`${file}.new`, `${encode(record)}\n`)
+  const { workingFolder } = yield* WorkingFolder.record(record.plan.nodes, folder)
+  const text = encode({ ...record, ...(workingFolder && { workingFolder }) })
+  yield* fileSystem.writeFileString(`${file}.new`, `${text}\n`)
   yield* fileSystem.rename(`${file}.new`, file)
 })
 

@@ -35,7 +35,9 @@ export const search = Effect.fnUntraced(function* (plan: TestPlan) {
 
 /** The line that suggests simulated time after a failure of processes; empty unless they can run in lock step. */
 export const simulation = Effect.fnUntraced(function* (plan: TestPlan) {
-  if (plan.nodes.kind !== "process" || !(yield* ProgramFlags.fitsLockStep(plan.nodes.bin))) {
+  const { nodes } = plan
+  // In the current folder, the arguments of a program from another folder would name other files.
+  if (nodes.kind !== "process" || nodes.folder !== undefined || !(yield* ProgramFlags.fitsLockStep(nodes.bin))) {
     return ""
   }
   const path = yield* Path.Path

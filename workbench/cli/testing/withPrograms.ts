@@ -43,7 +43,8 @@ const run = Effect.fnUntraced(function* <E>(plan: TestPlan, setting: SimulatedTe
 /** Gives the processes of an effect an empty working directory and an empty `TMPDIR`, which are removed afterwards. */
 const isolate = Effect.fnUntraced(function* <A, E, R>(effect: Effect.Effect<A, E, R>) {
   const folder = Effect.mapError((yield* FileSystem.FileSystem).makeTempDirectoryScoped(), CannotRun.because)
-  return yield* Effect.provideService(effect, Workplace, { cwd: yield* folder, env: { TMPDIR: yield* folder } })
+  const workplace: Workplace = { cwd: yield* folder, env: { TMPDIR: yield* folder }, isIsolated: true }
+  return yield* Effect.provideService(effect, Workplace, workplace)
 }, Effect.scoped)
 
 /** Provides `Programs` to an effect that executes plans. */
@@ -55,7 +56,9 @@ export const withPrograms: {
     Effect.flatMap(Effect.context<Services>(), (context) =>
       Effect.provideService(effect, Programs, (plan, setting) => {
         const test = run(plan, setting, logs)
-        return Effect.provideContext(isolated ? isolate(test) : test, context)
+        const cwd = "bin" in plan.nodes ? plan.nodes.folder : undefined
+        const placed = cwd === undefined ? test : Effect.provideService(test, Workplace, { cwd })
+        return Effect.provideContext(isolated ? isolate(test) : placed, context)
       })
     )
 

@@ -20,7 +20,7 @@ describe("the record of a sweep", () => {
         const folder = `${import.meta.dirname}/../fixtures/released/sweeps/${commit}`
         const stored = JSON.parse(yield* (yield* FileSystem.FileSystem).readFileString(`${folder}/sweep.json`))
         const now = JSON.parse(SweepRecord.encode(Option.getOrThrow(yield* SweepRecord.load(folder))))
-        assert.deepStrictEqual(now, { ...stored, format: { name: "sweep", version: 4, since: "0.6.0" } })
+        assert.deepStrictEqual(now, { ...stored, format: { name: "sweep", version: 5, since: "0.14.0" } })
       }).pipe(Effect.provide(NodeServices.layer))
   )
 })

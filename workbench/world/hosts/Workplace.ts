@@ -5,6 +5,8 @@ import { Context } from "effect"
 export interface Workplace {
   readonly cwd?: string
   readonly env?: Readonly<Record<string, string>>
+  /** Whether `cwd` is empty and is removed after the run, so that no file outlives the run. */
+  readonly isIsolated?: boolean
 }
 
 export const Workplace = Context.Reference<Workplace>("glomers/world/hosts/Workplace", { defaultValue: () => ({}) })

@@ -11,7 +11,7 @@ import * as TextFile from "../../../stored-runs/TextFile.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
 import { cpuMillisOf } from "../../../world/guests/lockstep/Usage.ts"
 import * as ProgressLine from "../../output/ProgressLine.ts"
-import { sinceThen } from "../../testing/replayRun.ts"
+import { folderOf, sinceThen } from "../../testing/replayRun.ts"
 import * as ThreadPool from "../../threads/ThreadPool.ts"
 import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
@@ -26,7 +26,7 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, r
     return yield* cannotRun(`${name} is a run of Maelstrom, which has no seed to repeat it`)
   }
   const stored = yield* StoredRun.repeatable(run)
-  const { file, plan, report } = stored
+  const { file, report } = stored
   if (isUnjudged(report.results)) {
     return yield* cannotRun(`${name} was interrupted before its verdict: repeat it with glomers replay`)
   }
@@ -40,15 +40,17 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, r
       `glomers: ${name} has no anomaly (${ReportTable.title(report)}), so there is nothing to find`
     )
   }
-  if (plan.nodes.kind === "process" || plan.nodes.kind === "cluster") {
+  const { kind } = stored.plan.nodes
+  if (kind === "process" || kind === "cluster") {
     return yield* cannotRun(
-      `${file} is a run of ${plan.nodes.kind === "process" ? "processes" : "a cluster"}, which cannot be repeated exactly; --simulated runs many programs in simulated time`
+      `${file} is a run of ${kind === "process" ? "processes" : "a cluster"}, which cannot be repeated exactly; --simulated runs many programs in simulated time`
     )
   }
-  const [change] = (yield* sinceThen(stored)).changes
-  if (change !== undefined) {
-    return yield* cannotRun(`${change}: run the test again`)
+  const { changes, nodes } = yield* sinceThen(stored, folderOf(run))
+  if (changes.length > 0) {
+    return yield* cannotRun(`${changes[0]}: run the test again`)
   }
+  const plan = { ...stored.plan, nodes }
 
   const { folder } = run
   const history = yield* StoredRun.history(run)

@@ -29,9 +29,9 @@ export const layer = (isLocal: boolean) =>
 
       const add = Effect.gen(function* () {
         const { arguments: words, programOf } = yield* HttpServerRequest.schemaBodyJson(NewTest)
-        const { changes = [], program } =
+        const { notes = [], program } =
           programOf === undefined ? {} : yield* repeated(yield* locate(programOf), programOf, isLocal)
-        return HttpServerResponse.jsonUnsafe(yield* Effect.forEach(yield* ordersOf(words, program, changes), queue.add))
+        return HttpServerResponse.jsonUnsafe(yield* Effect.forEach(yield* ordersOf(words, program, notes), queue.add))
       }).pipe(
         Effect.provideService(HttpIncomingMessage.MaxBodySize, maxBodySize),
         Effect.catchTag("CannotRun", ({ text }) => Refusal.invalid(text)),
@@ -58,7 +58,7 @@ export const layer = (isLocal: boolean) =>
 /** The arguments of `glomers test`. A request cannot name a program, but only the run or the sweep that tested one. */
 const NewTest = Schema.Struct({ arguments: Schema.Array(Schema.String), programOf: Schema.optionalKey(Schema.String) })
 
-/** The program that a run or a sweep has tested, unless its nodes were our own, and the changes since that test. */
+/** The program that a run or a sweep has tested, unless its nodes were our own, and notes on its repeat. */
 const repeated = Effect.fnUntraced(function* (folder: string, name: string, isLocal: boolean) {
   const sweep = Option.getOrUndefined(yield* SweepRecord.load(folder))
   const report = sweep ?? (yield* reportIn(folder))
@@ -72,17 +72,18 @@ const repeated = Effect.fnUntraced(function* (folder: string, name: string, isLo
       text: "Programs can be started only if the server is not reachable from other machines."
     })
   }
-  const { changes, nodes } = yield* sinceThen({ file: name, plan, report })
+  const { changes, nodes, remarks } = yield* sinceThen({ file: name, plan, report }, folder)
   const unnoticed =
     nodes.kind === "process" ? [`${nodes.bin} runs as processes, and a change of it is not noticed`] : []
-  return { changes: [...changes, ...unnoticed], program: "bin" in nodes ? nodes : undefined }
+  const notes = [...remarks, ...[...changes, ...unnoticed].map((change) => `${change}: the run may differ`)]
+  return { notes, program: "bin" in nodes ? nodes : undefined }
 })
 
 /** The tests that the command line would run for these arguments, one for each challenge. */
 const ordersOf = Effect.fnUntraced(function* (
   words: ReadonlyArray<string>,
   program: ProgramNodes | undefined,
-  changes: ReadonlyArray<string>
+  notes: ReadonlyArray<string>
 ) {
   const { challenge, flags } = yield* parseScenario(words)
   const request = yield* requestOf({ challenge, flags }, program)
@@ -94,11 +95,7 @@ const ordersOf = Effect.fnUntraced(function* (
       plan,
       shrink: request.shrink && plan.nodes.kind !== "process",
       command: toCommand([...toArguments(scenario), ...ProgramFlags.wordsOf(plan.nodes)]),
-      remarks: [
-        ...changes.map((change) => `${change}: the run may differ`),
-        ...IgnoredFlags.inArguments(words, [plan]),
-        ...OfficialLimits.remarks([plan], request)
-      ]
+      remarks: [...notes, ...IgnoredFlags.inArguments(words, [plan]), ...OfficialLimits.remarks([plan], request)]
     }
   })
 })

@@ -107,7 +107,7 @@ describe("it.simulate", () => {
       )
       assert.include(message, `\nTo run it again: ${again}\n`)
       assert.deepInclude(JSON.parse(results), {
-        format: { name: "run", version: 7, since: "0.11.0" },
+        format: { name: "run", version: 8, since: "0.14.0" },
         version: manifest.version,
         workload: "g-counter",
         seed: 3,

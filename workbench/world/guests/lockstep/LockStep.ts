@@ -24,7 +24,7 @@ export const program = (library: Library, command: ReadonlyArray<string>, workpl
   const threaded = new Map<number, boolean>()
   const startNode = (machine: Machine) => start(machine, { library, command, workplace }, enqueue, threaded)
   const missedRaces: Program["missedRaces"] = () => ([...threaded.values()].includes(true) ? "threads" : undefined)
-  return Object.assign(startNode, { missedRaces, hasRealFiles: workplace.cwd === undefined })
+  return Object.assign(startNode, { missedRaces, hasRealFiles: workplace.isIsolated !== true })
 }
 
 const start = (
