@@ -141,6 +141,12 @@ export const shortText = (body: string): string => {
   return `${type} ${rest === "{}" ? "" : rest.length > 40 ? `${rest.slice(0, 39)}…` : rest}`
 }
 
+/** Steps print a body as `cas key="n0" to={total: 3}`. These patterns let each sign match its form in JSON too. */
+const inJson: Readonly<Record<string, string>> = { ":": '"?: ?', "=": '(?:= ?|":)', ",": ', ?"?', "\\{": '\\{"?' }
+
+/** A space, or the text between two fields in JSON. Steps leave out the ids, and the name of a single field. */
+const betweenFields = String.raw`(?: |"?,(?:"(?:msg_id|in_reply_to)":\d+,)*"(?:\w+":)?)`
+
 /**
  * The indexes of the messages that match a search; undefined if it is empty. `=7` finds a value. Anything else finds a
  * text, or a sender or receiver of that name.
@@ -153,8 +159,7 @@ export const matching = (
   const escaped = text
     .replace(/^=/, "")
     .replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)
-    // Steps print JSON with spaces, and bodies have none.
-    .replaceAll(/(?<=[,:]) /g, " ?")
+    .replaceAll(/[:=,] ?|\\\{| /g, (sign) => inJson[sign.trim()] ?? betweenFields)
   if (escaped === "") {
     return undefined
   }

@@ -1,9 +1,11 @@
 /** Summarises the report of a run for its page. */
+import { Effect, Exit, Record } from "effect"
 import { find } from "../../../src/challenges/registry.ts"
 import { truncate } from "../../data/DisplayText.ts"
-import { flagsOfNodes, flagsOfOptions, testOptions } from "../../plan/test-flags/TestFlags.ts"
+import { flagsOfOptions, testOptions } from "../../plan/test-flags/TestFlags.ts"
 import * as OfficialLimits from "../../plan/OfficialLimits.ts"
 import { publishedResults } from "../../plan/PublishedResults.ts"
+import { scenarioOf } from "../../plan/ScenarioPlan.ts"
 import * as Finding from "../../checkers/findings/Finding.ts"
 import type { Faults } from "../../world/network/Fate.ts"
 import * as ReportTable from "../../plan/ReportTable.ts"
@@ -54,20 +56,30 @@ export const summary = (
 /** Matches a command that ends with the folder of a smallest run, which may be in quotes. */
 const ofSmallest = new RegExp(`/${TestReport.smallestFolder}'?$`)
 
-/** The flags that differ from those of the challenge, or from Maelstrom's defaults. Long values are shortened. */
-const changedFlags = ({ challenge, nodes, options, strict }: TestReport.TestReport): ReadonlyArray<string> => {
-  const official = flagsOfOptions(testOptions({}, find(challenge ?? "")?.flags ?? {}, 0))
-  const flags = {
-    ...(nodes?.kind === "layer" && flagsOfNodes(nodes)),
-    ...(options && flagsOfOptions(options)),
-    nodes: options?.nodeNames?.join(","),
-    // The header shows the strategy as the program.
-    strategy: undefined
-  }
+/** The flags that repeat a run, except for those that the header shows anyway. Long values are shortened. */
+const changedFlags = (report: TestReport.TestReport): ReadonlyArray<string> => {
+  const plan = TestReport.planOf(report)
+  // The strategy of an old run may be gone.
+  const scenario = plan && Effect.runSyncExit(scenarioOf(plan))
+  const flags = scenario !== undefined && Exit.isSuccess(scenario) ? scenario.value.flags : unofficialFlags(report)
   const changed = Object.entries(flags).flatMap(([name, text]) =>
-    text === undefined || text === official[name] ? [] : [`--${name} ${quoted(truncate(text, 40))}`]
+    text === undefined || elsewhere.has(name) || (name === "workload" && report.challenge === null)
+      ? []
+      : [`--${name} ${quoted(truncate(text, 40))}`]
   )
-  return [...(strict ? ["--strict"] : []), ...changed]
+  return [...(report.strict ? ["--strict"] : []), ...changed]
+}
+
+const elsewhere: ReadonlySet<string> = new Set(["seed", "strategy", "strict"])
+
+/** For a run that no command repeats: the flags that differ from the challenge's, or from Maelstrom's defaults. */
+const unofficialFlags = ({ challenge, options }: TestReport.TestReport): Record<string, string | undefined> => {
+  const official = flagsOfOptions(testOptions({}, find(challenge ?? "")?.flags ?? {}, 0))
+  const flags: Record<string, string | undefined> = {
+    ...(options && flagsOfOptions(options)),
+    nodes: options?.nodeNames?.join(",")
+  }
+  return Record.filter(flags, (text, name) => text !== official[name])
 }
 
 const quoted = (text: string): string => (/^[\w.,-]+$/.test(text) ? text : `'${text}'`)

@@ -7,7 +7,8 @@ import { bindingsOf, declaredBy, nameOf, type Parsed, replace, variablesIn } fro
 /**
  * The body loads modules with `__require` and `__import`, exports to `__exports`, and has `import.meta` in `__meta`. It
  * passes each value that it throws, and the position of that statement, through `__throwing`, and a function
- * with each `typeof` of a variable through `__typeOf`.
+ * with each `typeof` of a variable through `__typeOf`. Each value that it catches passes through `__catching`, and each
+ * callback of a method `catch` through `__handling`.
  */
 export const asFunctionBody = (source: string, tree: Acorn.Program): string => {
   const text = new MagicString(source.replace(/^#!/, "//"))
@@ -24,10 +25,23 @@ export const asFunctionBody = (source: string, tree: Acorn.Program): string => {
     ThrowStatement: ({ argument: { end, start }, loc }) =>
       void text
         .prependRight(start, " __throwing((")
-        .appendLeft(end, `), "${loc!.start.line}:${loc!.start.column + 1}")`)
+        .appendLeft(end, `), "${loc!.start.line}:${loc!.start.column + 1}")`),
+    TryStatement: ({ block: { end, start }, handler }) =>
+      void (
+        handler && text.prependRight(start, "{try ").appendLeft(end, " catch (__error) {throw __catching(__error)}}")
+      ),
+    CallExpression: ({ arguments: [first], callee }) => {
+      const isCatch = callee.type === "MemberExpression" && !callee.computed && nameOfProperty(callee) === "catch"
+      if (isCatch && first !== undefined && first.type !== "SpreadElement") {
+        text.prependRight(first.start, "__handling((").appendLeft(first.end, "))")
+      }
+    }
   })
   return `${hoisted.join("")}${text.toString()}`
 }
+
+const nameOfProperty = ({ property }: Acorn.MemberExpression): string | undefined =>
+  property.type === "Identifier" ? property.name : undefined
 
 /** The variables that a file assigns outside strict mode, where an assignment creates a global if it has to. */
 export const createdBy = ({ isCommonJs, tree }: Parsed): ReadonlySet<string> => {

@@ -72,6 +72,8 @@ const Whole = ({ sweep }: { readonly sweep: SweepDetails }) => {
   // The default search depends on the number of seeds.
   const again = [...sweep.arguments, ...(sweep.arguments.includes("--search") ? [] : ["--search", "random"])]
   const range = `${firstSeed}..${firstSeed + seeds - 1}`
+  // A run without a verdict has no figures.
+  const judged = runs - unjudged
   const varied = figures.filter(({ counts }) => counts.length > 1)
   const constant = figures.filter(({ counts }) => counts.length === 1)
   return (
@@ -100,7 +102,7 @@ const Whole = ({ sweep }: { readonly sweep: SweepDetails }) => {
       {sweep.findings.length > 0 && <Findings sweep={sweep} />}
       {figures.length > 0 && (
         <section class="card">
-          <h2>Figures of {number(runs)} runs</h2>
+          <h2>Figures of {judged === 1 ? "1 run" : `${number(judged)} runs`}</h2>
           <div class="charts">
             {varied.map((figure) => (
               <DistributionChart key={figure.name} figure={figure} />
@@ -169,7 +171,7 @@ const Findings = ({ sweep }: { readonly sweep: SweepDetails }) => {
     }
   ]
   return (
-    <section class="card scrolls">
+    <section class="card scrolls found">
       <h2>Found</h2>
       <Table class="findings" columns={columns} rows={sweep.findings} />
     </section>

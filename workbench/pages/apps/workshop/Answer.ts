@@ -62,6 +62,10 @@ export interface Failed extends Pick<NodeFailed, "exchange" | "line" | "log"> {
   readonly node?: string
   /** The line of the program that printed the refused `line`, or that never ended. */
   readonly at?: number | undefined
+  /** The lines that all nodes logged, if the page has stopped them. `log` then has only the evidence. */
+  readonly logged?: ReadonlyArray<string>
+  /** The stack of an error that the program keeps catching. */
+  readonly caught?: string | undefined
 }
 
 /** A run with its verdict. */
@@ -75,6 +79,8 @@ export interface Judged {
   readonly log: ReadonlyArray<string>
   /** The different errors that nodes logged, each with its stack. */
   readonly errors: ReadonlyArray<string>
+  /** The stack of an error that the program keeps catching. */
+  readonly caught?: string | undefined
   /** The time at which clients stop and faults end, in microseconds. */
   readonly mainMicros: number
 }

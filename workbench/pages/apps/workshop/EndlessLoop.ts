@@ -23,9 +23,13 @@ export interface Suspect {
  * The program of these files, which reports what has been repeating for the longest time in its current turn. The
  * last report before the page stops it names the endless loop: a loop inside that one ends, and a loop around it rests.
  */
-export const program = (files: Readonly<Record<string, string>>, onSuspect: (suspect: Suspect) => void): Program => {
+export const program = (
+  files: Readonly<Record<string, string>>,
+  onSuspect: (suspect: Suspect) => void,
+  onCatch: (thrown: unknown) => void = () => {}
+): Program => {
   let turn = { node: "", longestMillis: minMillis }
-  const counter = (line: number, isLoop: boolean) => {
+  const counter = (line: number, isLoop: boolean, minRounds = 0) => {
     let [counted, rounds, nextLook, beganMillis] = [turn, 0, 1, 0]
     return (): void => {
       if (counted !== turn) {
@@ -37,7 +41,7 @@ export const program = (files: Readonly<Record<string, string>>, onSuspect: (sus
         beganMillis = rounds === 1 ? performance.now() : beganMillis
         // An endless loop keeps calling functions too, and is the better explanation.
         const millis = (performance.now() - beganMillis) / (isLoop ? 1 : 2)
-        if (millis > turn.longestMillis) {
+        if (rounds >= minRounds && millis > turn.longestMillis) {
           turn.longestMillis = millis
           onSuspect({ node: turn.node, line, isLoop })
         }
@@ -46,11 +50,11 @@ export const program = (files: Readonly<Record<string, string>>, onSuspect: (sus
   }
   const functions: Array<() => void> = []
   const counters = {
-    __entering: (line: number) => counter(line, true),
+    __entering: (line: number, minRounds: number) => counter(line, true, minRounds),
     __calling: (line: number) => (functions[line] ??= counter(line, false))()
   }
   const [main, source] = Object.entries(files)[0]!
-  const start = BrowserScript.program({ ...files, [main]: withCounters(source) }, counters)
+  const start = BrowserScript.program({ ...files, [main]: withCounters(source) }, { provided: counters, onCatch })
   return (machine) =>
     start({
       ...machine,
@@ -64,6 +68,9 @@ export const program = (files: Readonly<Record<string, string>>, onSuspect: (sus
 /** Nothing that repeats for a shorter time is reported. */
 const minMillis = 100
 
+/** A loop over a collection ends by itself, however slow its rounds are, unless it has at least this many. */
+const minRoundsOverCollection = 1000
+
 const withCounters = (source: string): string => {
   const text = new MagicString(source)
   const wrap = ({ end, start }: Acorn.Node, before: string, after: string) =>
@@ -72,7 +79,8 @@ const withCounters = (source: string): string => {
     wrap(node.body, "{__round();", "}")
     // A label has to stay directly before its loop.
     const first = around.findLastIndex((each) => each !== node && each.type !== "LabeledStatement") + 1
-    wrap(around[first]!, `{const __round = __entering(${node.loc!.start.line});`, "}")
+    const minRounds = node.type === "ForOfStatement" || node.type === "ForInStatement" ? minRoundsOverCollection : 0
+    wrap(around[first]!, `{const __round = __entering(${node.loc!.start.line}, ${minRounds});`, "}")
   }
   ancestor(Result.getOrThrow(ModuleSyntax.parse(source)).tree, {
     WhileStatement: loop,

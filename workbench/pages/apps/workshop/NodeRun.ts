@@ -1,10 +1,11 @@
 /** Runs and judges a scenario as `glomers test` does, with a visitor's program or with our own nodes. */
 import { Duration, Effect, Result, Schema } from "effect"
+import { find } from "../../../../src/challenges/registry.ts"
 import { type Failed, type Judged, officialTests, type Program, type Test } from "./Answer.ts"
 import { commandOf, fileOf } from "./commandOf.ts"
 import * as EndlessLoop from "./EndlessLoop.ts"
 import { errorsIn } from "./errorsIn.ts"
-import { makeWitness, Stopped, withPrinter } from "./Stopped.ts"
+import { makeWitness, onCatch, Stopped, type WitnessedRecord, withPrinter } from "./Stopped.ts"
 import { ownLimitOf, tasks } from "./tasks.ts"
 import * as ReportPage from "../../data/ReportPage.ts"
 import * as RunData from "../../data/RunData.ts"
@@ -53,6 +54,12 @@ const small = ({ messages, operations, seconds }: Progress) =>
           "many for a page: lower the rate, the time limit or the number of nodes, or run it on the command line"
       )
 
+/** Whether a scenario differs from the official test only in its seed, its judge and the order of its messages. */
+const isOfficial = ({ challenge, flags }: Scenario): boolean =>
+  Object.entries(flags).every(([name, text]) =>
+    name === "time-limit" ? Number(text) === find(challenge)?.flags.timeLimit : /^(seed|strict|search)$/.test(name)
+  )
+
 /** Compiles a file that a visitor has chosen, which may be anything. */
 const compile = Effect.fnUntraced(function* (wasm: ArrayBuffer) {
   if (!Wasi.isSupported) {
@@ -80,7 +87,8 @@ const planned = Effect.fnUntraced(function* <A, Eff extends Effect.Effect<unknow
   isSearch = false
 ) {
   const guest =
-    program && (program.wasm ? Wasi.program(yield* compile(program.wasm)) : BrowserScript.program(program.files))
+    program &&
+    (program.wasm ? Wasi.program(yield* compile(program.wasm)) : BrowserScript.program(program.files, { onCatch }))
   const plan = yield* planOf(scenario, program && nodesOf(program), isSearch)
   const witness = makeWitness()
   const tested = Effect.provideService(
@@ -110,7 +118,7 @@ export const findLoop = Effect.fn("NodeRun.findLoop")(function* (
   if (program !== undefined && program.wasm === undefined) {
     const plan = yield* planOf(scenario, nodesOf(program))
     const witness = makeWitness()
-    const counting = EndlessLoop.program(program.files, (suspect) => onLoop(witness.neverEnded(suspect)))
+    const counting = EndlessLoop.program(program.files, (suspect) => onLoop(witness.neverEnded(suspect)), onCatch)
     yield* witness.run(counting, (each) => simulate(each, plan, { guard: calm }))
   }
 })
@@ -119,10 +127,12 @@ export const findLoop = Effect.fn("NodeRun.findLoop")(function* (
 export const run = (scenario: Scenario, program?: Program, onProgress?: (progress: Progress | "judging") => void) =>
   planned({ scenario, program }, function* (plan) {
     let last = notStarted
+    // A link may carry the official test that its program has failed.
+    const isExempt = program !== undefined && isOfficial(scenario)
     const first = yield* execute(plan, {
       guard: Effect.fnUntraced(function* (now) {
         yield* program === undefined ? Effect.void : calm(now)
-        yield* small(now)
+        yield* isExempt ? Effect.void : small(now)
         last = now
         onProgress?.(now)
       })
@@ -180,7 +190,7 @@ const judge = (plan: TestPlan, record: TestRecord): TestReport.TestReport => {
 const judgedOf = (
   scenario: Scenario,
   plan: TestPlan,
-  record: TestRecord,
+  record: WitnessedRecord,
   report = judge(plan, record),
   pinpoint?: TurningPoint.TurningPoint
 ): Judged => {
@@ -198,6 +208,7 @@ const judgedOf = (
     ),
     log: Object.entries(record.logs).flatMap(([node, lines]) => lines.slice(0, 20).map((text) => `${node}: ${text}`)),
     errors: errorsIn(logged),
+    caught: record.caught,
     mainMicros: Duration.toMillis(plan.options.timeLimit) * 1000
   }
 }

@@ -88,7 +88,8 @@ export const make = ({ isIdle = false } = {}) => {
       let failure = neverEnded
       const end = () => onAnswer(failure)
       const note = (answer: Answer) => {
-        failure = answer.kind === "looping" ? answer.failure : neverEnded
+        // A run that was only slow may now reach its failure.
+        failure = answer.kind === "looping" ? answer.failure : answer.kind === "failed" ? answer : neverEnded
         return answer.kind === "looping" || answer.kind === "progress" ? undefined : end()
       }
       start({ ...request, scenario: scenario!, search: "loop" }, note, end)

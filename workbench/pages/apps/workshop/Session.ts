@@ -70,6 +70,12 @@ export const isFromLink = (): boolean => testedCode() !== undefined && Saved.isF
 /** The text of the editor. */
 export const text = signal("")
 
+/** Whether the stage shows the result of another program than the one in the editor. */
+export const isOutdated = computed(() => {
+  const [{ kind }, edited] = [view.value, text.value]
+  return kind !== "idle" && kind !== "refused" && (testedCode() ?? edited) !== edited
+})
+
 /** The link that the visitor has made, while the address shows it. */
 export const link = signal<string | undefined>(undefined)
 
@@ -140,14 +146,16 @@ addEventListener("storage", catchUp)
 // A page that comes back from the browser's cache has missed those events.
 addEventListener("pageshow", catchUp)
 
-/** Puts the program into the address, with the picture of its verdict if it has one. */
+/** Puts the program into the address, with the test that the stage shows for it, and the picture of its verdict. */
 export const share = async (): Promise<void> => {
   const now = place.peek()
   const text = editor.text()
   const ending = endingOf(text)
+  const failed = testedCode() === text ? failedTest.peek() : undefined
+  const { flags } = failed === undefined ? now : Saved.placeOf(failed)
   const [code, seen] = [await Saved.pack(text), ending && (await Saved.pack(JSON.stringify(ending)))]
   if (place.peek() === now && editor.text() === text) {
-    history.replaceState(Saved.toHash(now), "", Saved.toHash({ id: now.id, flags: now.flags, code, seen }))
+    history.replaceState(Saved.toHash(now), "", Saved.toHash({ id: now.id, flags, code, seen }))
     link.value = location.href
   }
 }
@@ -159,10 +167,12 @@ export const ending = signal<SharedResult | undefined>(undefined)
 
 const endingOf = (text: string): SharedResult | undefined => {
   const now = view.peek()
-  return testedCode() === text && "run" in now
-    ? { headline: now.run.conclusion.headline, moment: now.run.conclusion.moment }
-    : undefined
+  const conclusion = testedCode() === text && "run" in now ? toldOf(now.run).conclusion : undefined
+  return conclusion && { headline: conclusion.headline, moment: conclusion.moment }
 }
+
+/** The run that the headline and the reason of a verdict are about, which is the run whose steps are drawn. */
+export const toldOf = (run: Judged): Judged => (typeof watched.value === "object" ? watched.value : run)
 
 /** The result in a link, or undefined if it is damaged. It is built anew, so the stage can always draw it. */
 const readResult = (json = ""): SharedResult | undefined => {
@@ -307,7 +317,7 @@ export const pinpoint = (): void => {
 
 /** Goes to the scenario of a run that the command line has stored. */
 export const openStored = (results: string): void =>
-  read({ stored: results }, cannotOpen, (scenario) => (location.hash = toLink(scenario)))
+  read({ stored: results }, refuseFile, (scenario) => (location.hash = toLink(scenario)))
 
 export const refuseFile = (problem: string): void => {
   stop()
@@ -322,26 +332,30 @@ const refuse = (headline: string, problem: string): void => {
 }
 
 /** Runs the test of a form's arguments, which may belong to another challenge. */
-export const submit = (words: ReadonlyArray<string>): void =>
-  read({ words }, cannotRun, (scenario) => {
-    // A link's program and a draft belong to their challenge.
-    const now = place.peek()
-    const next = { ...(scenario.challenge === now.id && now), ...Saved.placeOf(scenario) }
-    history.pushState(undefined, "", Saved.toHash(next))
-    enter()
-    run()
-  })
+export const submit = (words: ReadonlyArray<string>, withField: (refusal: string) => string): void =>
+  read(
+    { words },
+    (problem) => refuse(cannotRun, withField(problem)),
+    (scenario) => {
+      // A link's program and a draft belong to their challenge.
+      const now = place.peek()
+      const next = { ...(scenario.challenge === now.id && now), ...Saved.placeOf(scenario) }
+      history.pushState(undefined, "", Saved.toHash(next))
+      enter()
+      run()
+    }
+  )
 
 const cannotRun = "This test cannot run."
 
-/** Lets the worker read a scenario, and shows its refusal under `headline`. */
-const read = (request: Request, headline: string, onRead: (scenario: Scenario) => void): void => {
+/** Lets the worker read a scenario, which it may refuse. */
+const read = (request: Request, onRefusal: (problem: string) => void, onRead: (scenario: Scenario) => void): void => {
   stop()
   runner.run(request, (answer) => {
     if (answer.kind === "opened") {
       onRead(answer.scenario)
     } else if ("problem" in answer) {
-      refuse(headline, answer.problem)
+      onRefusal(answer.problem)
     }
   })
 }
@@ -369,7 +383,7 @@ const receive = (answer: Answer, from?: number): void => {
   } else if (answer.kind === "failed") {
     const { mistake, text } = whyStopped(answer, code)
     mark(mistake)
-    view.value = { kind: "failed", text, log: answer.log }
+    view.value = { kind: "failed", text, log: answer.logged ?? answer.log }
   } else if (answer.kind === "refused") {
     view.value = { kind: "refused", headline: cannotRun, text: answer.problem }
   }

@@ -131,6 +131,11 @@ const Scene = ({ children, headline, moment = {}, player, reason, run, strip, ti
   }
   return (
     <>
+      {Session.isOutdated.value && (
+        <p class="outdated" role="status">
+          <b>This result is old.</b> The editor has another program now. Press Run to test it.
+        </p>
+      )}
       <div class="verdict">
         <div role="status">
           <h2>
@@ -257,8 +262,7 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
   const { flags, id } = Session.place.value
   const watched = Session.watched.value
   const { isValid, moment } = run.conclusion
-  // Headline and reason are about the run whose steps are drawn.
-  const told = typeof watched === "object" ? watched : run
+  const told = Session.toldOf(run)
   const { conclusion, data, log } = told
   const isTask = flags["strategy"] === undefined
   const problem = Finding.first(data.summary)
@@ -272,7 +276,7 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
       ? { question: isValid || !isTask || Session.isWay.value ? undefined : adviceOn(id, told, code) }
       : { error: adviceOn(id, throwing, code) }
   }, [data, Session.isWay.value])
-  const isPassed = isValid && isTask && Session.isOfficial() && !Session.isFromLink()
+  const isPassed = isValid && isTask && Session.isOfficial() && !Session.isFromLink() && !Session.isOutdated.value
   const trial = Session.trial.value
   const pending =
     trial === undefined

@@ -7,8 +7,10 @@ import * as Stacks from "../../../world/guests/Stacks.ts"
 import { NodeFailed } from "../../../world/hosts/NodeFailed.ts"
 import type { Failed } from "./Answer.ts"
 import { withoutCaughtCalls } from "./callErrors.ts"
+import * as CaughtErrors from "./CaughtErrors.ts"
 import type { Suspect } from "./EndlessLoop.ts"
 import { errorsIn, lineIn } from "./errorsIn.ts"
+import * as LogExcerpt from "./LogExcerpt.ts"
 
 /** A program has ended, has broken the protocol, or has flooded the network. */
 export class Stopped extends Data.TaggedError("Stopped")<
@@ -18,9 +20,27 @@ export class Stopped extends Data.TaggedError("Stopped")<
 /** Runs one test with a program. */
 type Simulate<E> = (program: Program) => Effect.Effect<TestRecord, E>
 
+/** The record of a run, with the stack of an error that its program kept catching. */
+export type WitnessedRecord = TestRecord & Pick<Failed, "caught">
+
+/**
+ * The log and the caught errors of the latest run. They belong to the worker, which has one run at a time, because an
+ * unhandled rejection ends a run from outside.
+ */
+let latest = { log: LogExcerpt.make(), errors: CaughtErrors.make() }
+
+/** Counts a value that the program of the latest run has caught. */
+export const onCatch = (thrown: unknown): void => latest.errors.note(thrown)
+
+/** The evidence about the latest run, if the page has stopped it. Such a run has no record. */
+export const soFar = (): Pick<Failed, "caught" | "logged"> => ({
+  logged: latest.log.lines(),
+  caught: latest.errors.repeated()
+})
+
 /**
  * Watches the runs of a program for its first exception. That exception often causes a flood of retries, but a log
- * keeps only its last lines, and a run that is stopped has no logs.
+ * keeps only its last lines.
  */
 export const makeWitness = () => {
   /** The first exception of the latest run. */
@@ -33,6 +53,7 @@ export const makeWitness = () => {
         stderr: (text) => {
           const log = first === undefined ? exceptionIn(text) : undefined
           first = log === undefined ? first : { node: machine.id, log }
+          latest.log.add(machine.id, text)
           machine.stderr(text)
         }
       })
@@ -42,7 +63,8 @@ export const makeWitness = () => {
     /** Runs a test, and returns a record whose logs still have the first exception. */
     run: Effect.fnUntraced(function* <E>(program: Program, simulate: Simulate<E>) {
       first = undefined as typeof first
-      const record = yield* simulate(watched(program))
+      latest = { log: LogExcerpt.make(), errors: CaughtErrors.make() }
+      const record: WitnessedRecord = { ...(yield* simulate(watched(program))), caught: latest.errors.repeated() }
       return first === undefined
         ? record
         : { ...record, logs: { ...record.logs, [first.node]: withFirst(record.logs[first.node]) } }
@@ -50,23 +72,26 @@ export const makeWitness = () => {
     /** The failure of the current run, if it is stuck in this loop. */
     neverEnded: ({ isLoop, line, node }: Suspect): Failed => {
       const kind = isLoop ? "loop" : "function"
+      const evidence = soFar()
       // The page marks the line of an exception, so the text has to name the line of the loop.
-      const subject = first === undefined ? `This ${kind}` : `The ${kind} in line ${line}`
+      const subject = (first ?? evidence.caught) === undefined ? `This ${kind}` : `The ${kind} in line ${line}`
       const problem = isLoop
         ? `${subject} never came to an end, and was stopped. No message arrives and no timer rings while it runs. Is its condition always true, or is “await” missing?`
         : `${subject} was called again and again, and was stopped. No message arrives and no timer rings meanwhile. Does it repeat itself without waiting?`
-      return { kind: "failed", problem, at: line, node, log: [], ...first }
+      return { kind: "failed", problem, at: line, node, log: [], ...first, ...evidence }
     },
     /** Adds the evidence to the error of the latest run. A run with an exception is the fault of its program. */
     explain: (error: CannotRun | NodeFailed | Stopped): CannotRun | Stopped => {
       if (!(error instanceof NodeFailed)) {
-        return first === undefined ? error : new Stopped({ ...first, text: error.text })
+        const isOfProgram = first !== undefined || error instanceof Stopped
+        return isOfProgram ? new Stopped({ log: [], ...first, ...soFar(), text: error.text }) : error
       }
       const { exchange, line, log, node, text } = error
       return new Stopped({
         node,
         text,
         log: first?.node === node || log.length === 0 ? withFirst(log) : log,
+        caught: latest.errors.repeated(),
         ...(exchange && { exchange }),
         ...refusedLine({ line })
       })

@@ -101,16 +101,27 @@ const fieldsIn = (text: string): Readonly<Record<string, unknown>> => {
   }
 }
 
-/** The error that stopped a program, or else the first error in its log. */
-const errorOfFailed = (failed: Pick<Failed, "log" | "problem">): Mistake | undefined => {
+/**
+ * The error that stopped a program, or else the first error in its log, or else an error that it keeps catching.
+ * Retries by recursion exhaust the stack, so the error that they catch comes before that overflow.
+ */
+const errorOfFailed = (failed: Pick<Failed, "caught" | "log" | "problem">): Mistake | undefined => {
   const mistakes = errorsIn(withoutCaughtCalls(failed)).map(mistakeIn)
-  return mistakes.findLast(({ message }) => failed.problem.includes(message)) ?? mistakes[0]
+  const logged = mistakes.findLast(({ message }) => failed.problem.includes(message)) ?? mistakes[0]
+  return logged === undefined || isOverflow.test(logged.message) ? (caughtIn(failed) ?? logged) : logged
+}
+
+const isOverflow = /Maximum call stack size exceeded|too much recursion/
+
+const caughtIn = ({ caught }: Pick<Failed, "caught">): Mistake | undefined => {
+  const mistake = caught === undefined ? undefined : mistakeIn(caught)
+  return mistake && { ...mistake, message: `${mistake.message}. Your program catches this error again and again` }
 }
 
 const mistakeIn = (error: string): Mistake => ({ message: error.split("\n")[0]!, line: lineIn(error) })
 
 /** The error that made a run fail. If several handlers throw, it is the error that the proof's client received. */
-export const errorOf = ({ data, errors }: Judged): Mistake | undefined => {
+export const errorOf = ({ caught, data, errors }: Judged): Mistake | undefined => {
   const { operations = [] } = Finding.first(data.summary) ?? {}
   const received = new Set(
     operations.flatMap(({ error }) => error).map((text) => String(text).replaceAll(/\r?\n/g, " "))
@@ -119,7 +130,7 @@ export const errorOf = ({ data, errors }: Judged): Mistake | undefined => {
   // A stack or a program's own kind of error may only have been logged, so it counts only if a client received it.
   const error =
     own.find((text) => received.has(text.split("\n")[0]!)) ?? own.find((text) => /^(\w*Error|Thrown): /.test(text))
-  return error === undefined ? undefined : mistakeIn(error)
+  return error === undefined ? caughtIn({ caught }) : mistakeIn(error)
 }
 
 /** The first thing that the author of a failed program should check. `code` is undefined for WebAssembly. */

@@ -7,7 +7,7 @@ import * as BrowserConsole from "../../../world/guests/BrowserConsole.ts"
 import * as BrowserScript from "../../../world/guests/BrowserScript.ts"
 import * as Stacks from "../../../world/guests/Stacks.ts"
 import * as NodeRun from "./NodeRun.ts"
-import { refusedLine } from "./Stopped.ts"
+import { refusedLine, soFar } from "./Stopped.ts"
 
 const send = (answer: Answer) => globalThis.postMessage(answer)
 
@@ -64,8 +64,15 @@ globalThis.addEventListener("message", ({ data }: MessageEvent<Request>) => {
       if (error._tag === "CannotRun") {
         return Effect.succeed<Answer>({ kind: "refused", problem: error.text })
       }
-      const { at, exchange, log, node, text } = error
-      const facts = { at, ...(node && { node }), ...(exchange && { exchange }), ...refusedLine(error) }
+      const { at, caught, exchange, log, logged, node, text } = error
+      const facts = {
+        at,
+        caught,
+        ...(logged && { logged }),
+        ...(node && { node }),
+        ...(exchange && { exchange }),
+        ...refusedLine(error)
+      }
       return Effect.succeed<Answer>({ ...failed(text, log), ...facts })
     }),
     Effect.catchCause((cause) => Effect.succeed(failed(Cause.pretty(cause).split("\n")[0]!))),
@@ -87,7 +94,9 @@ const rejection = Effect.callback<Answer>((resume, signal) => {
       return
     }
     const log = Stacks.textOf(event.reason, BrowserConsole.describe).split("\n")
-    resume(Effect.succeed(failed(`${log[0]}. Nothing catches this error. Is “await” missing?`, log)))
+    const { caught, logged = [] } = soFar()
+    const failure = failed(`${log[0]}. Nothing catches this error. Is “await” missing?`, log)
+    resume(Effect.succeed({ ...failure, caught, logged: [...logged, ...log] }))
   }
   globalThis.addEventListener("unhandledrejection", onRejection, { signal })
 })

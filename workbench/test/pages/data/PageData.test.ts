@@ -46,20 +46,30 @@ describe("a search for messages", () => {
   const data = {
     parties: ["n0", "seq-kv", "c4", "c40"],
     messages: {
-      src: [2, 0, 3],
-      dest: [0, 1, 0],
-      body: ['{"txn":[["w",9,1]],"msg_id":7}', '{"type":"read","key":"a, b"}', '{"value":7}']
+      src: [2, 0, 3, 1],
+      dest: [0, 1, 0, 1],
+      body: [
+        '{"txn":[["w",9,1]],"msg_id":7}',
+        '{"type":"read","key":"a, b"}',
+        '{"value":7}',
+        '{"type":"cas","msg_id":4,"key":"n0","to":{"total":3,"9":[1]}}'
+      ]
     }
   } as unknown as PageData.PageData
 
   it.each([
-    ["seq-kv", [1]],
+    ["seq-kv", [1, 3]],
     ["c4", [0]],
-    ["n0", [0, 1, 2]],
+    ["n0", [0, 1, 2, 3]],
     ['["w", 9, 1]', [0]],
     ['["w",9,1]', [0]],
     ['"type": "read"', [1]],
     ["a, b", [1]],
+    ["total: 3", [3]],
+    ["total: 4", []],
+    ['key="n0"', [3]],
+    ['cas key="n0" to={total: 3, 9: [1]}', [3]],
+    ['read "a, b"', [1]],
     ["=7", [2]],
     ['=["w", 9, 1]', [0]],
     [" ", undefined]

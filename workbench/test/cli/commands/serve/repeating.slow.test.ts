@@ -110,6 +110,7 @@ describe.skipIf(browserPath === undefined)("a test that a page of glomers serve 
       yield* act(() => page.waitForSelector(".live >> text=shrinking: still fails with"))
       yield* act(() => page.getByRole("button", { name: /^(Cancel|Dismiss) / }).click())
       yield* act(() => page.waitForSelector(".live >> text=✕ invalid"))
+      assert.include(yield* textOf(page, ".live"), "shrinking was interrupted")
       yield* act(() => page.waitForSelector(".runs >> text=✕ invalid"))
     }).pipe(Effect.scoped, Effect.provide(services))
   )
@@ -155,10 +156,15 @@ describe.skipIf(browserPath === undefined)("a test that a page of glomers serve 
 })
 
 describe.skipIf(browserPath === undefined)("the form of glomers serve", () => {
-  it.live("starts one test for a double click, and has its settings after Back", () =>
+  it.live("names a refused field, starts one test for a double click, and has its settings after Back", () =>
     Effect.gen(function* () {
       const { url } = yield* serve(yield* temporaryDirectory)
       const { page } = yield* open(`${url}/new`, url)
+      const nodes = page.getByLabel("Nodes", { exact: true })
+      yield* act(() => nodes.fill("1,5"))
+      yield* submit(page)
+      assert.match(yield* textOf(page, "[role=alert]"), /^In the field “Nodes”: /)
+      yield* act(() => nodes.fill(""))
       yield* act(() => page.getByLabel("Seconds", { exact: true }).fill("2"))
       yield* act(() => page.getByLabel("Other flags").fill("--loss 0.1"))
       yield* act(() => page.getByRole("button", { name: "Run it" }).dblclick())

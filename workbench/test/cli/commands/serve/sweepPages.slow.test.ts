@@ -36,6 +36,16 @@ describe.skipIf(browserPath === undefined)("the pages of sweeps", () => {
       const found = yield* act(() => page.locator(".findings tbody tr").first().innerText())
       assert.match(found, /^lost report\s+\d+ [\d.]+ %\s+\d+\s+\d/)
 
+      yield* act(() => page.setViewportSize({ width: 360, height: 700 }))
+      const seeds = yield* act(() => page.locator(".seeds a").all())
+      assert.isAbove(seeds.length, 5)
+      for (const { height, width, x } of (yield* act(() => Promise.all(seeds.map((a) => a.boundingBox())))).filter(
+        (box) => box !== null
+      )) {
+        assert.isAtLeast(Math.min(width, height), 44)
+        assert.isAtMost(x + width, 360)
+      }
+
       yield* act(() => page.locator(".seeds a").first().click())
       yield* act(() => page.getByRole("button", { name: "Run it" }).click())
       yield* act(() => page.getByRole("link", { name: "Open the report" }).click())
@@ -72,6 +82,34 @@ describe.skipIf(browserPath === undefined)("the pages of sweeps", () => {
       }).pipe(Effect.scoped, Effect.provide([NatsServer.layer(), Bundle.layer, NodeServices.layer]))
   )
 
+  it.live("count only the runs that have figures, and repeat the swept program from another project", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const root = yield* temporaryDirectory
+      const right = yield* fileSystem.readFileString(`${import.meta.dirname}/../../../fixtures/nodes/echo.mjs`)
+      const exiting = `${right}\nif (Math.random() < 0.5) setTimeout(() => process.exit(3), 100)`
+      for (const [project, program] of Object.entries({ a: exiting, b: right })) {
+        yield* fileSystem.makeDirectory(`${root}/${project}`)
+        yield* fileSystem.writeFileString(`${root}/${project}/node.mjs`, program)
+      }
+      const line = "sweep 1 --bin ./node.mjs --simulated --time-limit 1 --seeds 1..6 --json"
+      const { tally } = JSON.parse(yield* (yield* Process.start(line.split(" "), { cwd: `${root}/a` })).output)
+      assert.isTrue(tally.unjudged > 0 && tally.valid > 1)
+      const { url } = yield* serve("../a/store", {}, `${root}/b`)
+      const { page } = yield* open(`${url}/sweeps`, url)
+      yield* act(() => page.getByRole("link", { name: "node.mjs" }).click())
+      const heading = page.getByRole("heading", { name: /^Figures of/ })
+      assert.strictEqual(yield* act(() => heading.innerText()), `Figures of ${tally.valid} runs`)
+
+      yield* act(() => page.locator(".seeds a").first().click())
+      yield* act(() => page.getByRole("button", { name: "Run it" }).click())
+      yield* act(() => page.getByRole("button", { name: /^Dismiss / }).waitFor())
+      const row = yield* act(() => page.locator(".live").innerText())
+      assert.match(row, /was tested in \.\.\/a[^]*exited with code 3/)
+      assert.notInclude(row, "has changed")
+    }).pipe(Effect.scoped, Effect.provide(Layer.merge(Bundle.layer, NodeServices.layer)))
+  )
+
   it.live("name a sweep of a program after that program", () =>
     Effect.gen(function* () {
       const store = yield* temporaryDirectory
@@ -85,7 +123,7 @@ describe.skipIf(browserPath === undefined)("the pages of sweeps", () => {
         "--time-limit",
         "1",
         "--seeds",
-        "1..2",
+        "1..1",
         "--out",
         store
       ])
@@ -98,6 +136,7 @@ describe.skipIf(browserPath === undefined)("the pages of sweeps", () => {
       assert.match(yield* act(() => link.innerText()), /waits-before-counting\.mjs$/)
       yield* act(() => link.click())
       yield* act(() => page.getByRole("heading", { name: /^2 .*waits-before-counting\.mjs$/ }).waitFor())
+      assert.strictEqual(yield* act(() => page.locator("h2", { hasText: "Figures" }).innerText()), "Figures of 1 run")
     }).pipe(Effect.scoped, Effect.provide(Layer.merge(Bundle.layer, NodeServices.layer)))
   )
 })

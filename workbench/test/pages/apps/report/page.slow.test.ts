@@ -219,6 +219,14 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
 
+  it.live.each(["--rate 100 --time-limit 2", "--strict --time-limit 2"])("lists the flags %s, and no others", (flags) =>
+    Effect.gen(function* () {
+      const test = flags.includes("--rate") ? "3d --strategy hub-1000" : "4"
+      const { page } = yield* openReport(`${test} ${flags}`.split(" "))
+      assert.strictEqual((yield* textOf(page, ".settings")).split("Flags ")[1], flags)
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+
   it.live("finds and shows the messages of the set-up, and the messages of a party", () =>
     Effect.gen(function* () {
       const { page } = yield* openReport("4 --time-limit 2".split(" "))
@@ -235,6 +243,9 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       // The period that is shown begins with the set-up.
       assert.include(yield* Effect.promise(() => page.locator(".scrubber .window").getAttribute("style")), "left: 0%")
       assert.include(yield* firstFor("seq-kv"), "→ seq-kv")
+      // The steps print bodies in this form.
+      assert.include(yield* firstFor('key="n0"'), '"key":"n0"')
+      assert.include(yield* firstFor("to={total: "), '"to":{"total":')
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
 

@@ -14,6 +14,7 @@ const awkward = handlerWith(`const made = []
 outer: inner: for (let i = 0; i < 3; i++) for (const j of [0, 1]) if (j) continue outer; else made.push(() => () => i)
 if (!echo) while (true); else do made.push(() => () => ({ echo })); while (false)
 for (var key in { a: 1 });for await (const each of [key]) made.push(function () { "use strict"; return () => each })
+try { throw { a: 1 } } catch ({ a }) { made.push(() => () => a) } finally {} await Promise.reject(1).catch(() => {})
 class Empty { constructor() {} get one() { return 1 } static *all() { for (;;) yield Math.random() } }
 echo = [made.map((make) => make()()), new Empty().one, Empty.all().next(), performance.now()]`)
 

@@ -27,6 +27,19 @@ const onBothRoutes = Effect.fnUntraced(function* (hash: string, program: string,
 
 const idsFrom = (id: string) => nodeWith(`let n = 0\nnode.on("generate", () => ({ id: ${id} }))`)
 
+/** A node of broadcast whose line 4 tells a peer. */
+const telling = (line: string) =>
+  nodeWith(`async function tell(peer) {
+  ${line}
+}
+const seen = []
+node.on("topology", () => ({}))
+node.on("read", () => ({ messages: seen }))
+node.on("broadcast", (src, { message }) => {
+  seen.push(message)
+  for (const peer of node.ids) tell(peer)
+})`)
+
 const submit = async ({ page }: Learner, flags: string) => {
   await page.locator("#test").evaluate((details: HTMLDetailsElement) => (details.open = true))
   await page.getByLabel("Other flags").fill(flags)
@@ -74,14 +87,18 @@ describe.skipIf(browserPath === undefined)("the workshop's command", () => {
       }).pipe(Effect.scoped)
     )
 
-    it.effect("names the exception of every broadcast under a partition, as the page does, and no longer test", () =>
-      Effect.gen(function* () {
-        const program = nodeOf("remember").replace("seen.add(", "sen.add(")
-        const { page, terminal } = yield* onBothRoutes("3c&interventions=0+cut+n0+n1&time-limit=2", program)
-        assert.match(page.reason, /^In line \d+: ReferenceError: sen is not defined$/)
-        assert.match(terminal.output, /each got error 13, for instance with ReferenceError: sen is not defined/)
-        assert.notInclude(terminal.output, "longer test")
-      }).pipe(Effect.scoped)
+    it.effect(
+      "names the exception and the line of every broadcast under a partition, as the page does, and no longer test",
+      () =>
+        Effect.gen(function* () {
+          const program = nodeOf("remember").replace("seen.add(", "sen.add(")
+          const { page, terminal } = yield* onBothRoutes("3c&interventions=0+cut+n0+n1&time-limit=2", program)
+          assert.match(page.reason, /^In line \d+: ReferenceError: sen is not defined$/)
+          assert.match(terminal.output, /each got error 13, for instance with ReferenceError: sen is not defined/)
+          const line = /\d+/.exec(page.reason)![0]
+          assert.include(terminal.output, `node.mjs:${line}: ReferenceError: sen is not defined`)
+          assert.notInclude(terminal.output, "longer test")
+        }).pipe(Effect.scoped)
     )
 
     it.effect("passes the first program of 5c, and the page says that its limit is the workshop's own", () =>
@@ -109,6 +126,86 @@ describe.skipIf(browserPath === undefined)("the workshop's command", () => {
         })
         assert.strictEqual((yield* inTerminal(command, "echo.wasm", readFileSync(file))).code, 0)
       }).pipe(Effect.scoped)
+    )
+
+    it.effect(
+      "keeps the log of a program that is stopped, and names the error that it keeps catching",
+      story(async ({ go, run, textOf, write }) => {
+        await go("3b&time-limit=1")
+        const reasonFor = async (retry: string) => {
+          await write(telling(retry))
+          await run()
+          return textOf(".reason")
+        }
+        const typo = /^(On n\d, |In )line 4: ReferenceError: nod is not defined\. Your program catches this error again/
+        const logging = 'catch (error) { console.error("retry", error.message) }'
+        assert.match(await reasonFor(`while (true) try { return await nod.call(peer, {}) } ${logging}`), typo)
+        assert.match(await textOf(".log pre"), /^n\d: retry nod is not defined\n[^]*… \d+ more …/)
+
+        assert.match(await reasonFor('for (let i = 0; ; i++) console.error("round", i)'), /line 4: This loop never/)
+        assert.match(await textOf(".log pre"), /^n\d: round 0\n/)
+
+        const recursive = await reasonFor("try { await nod.call(peer, {}) } catch (e) { tell(peer) }")
+        assert.match(recursive, typo)
+        assert.notInclude(recursive, "The loop in")
+        assert.match(
+          await reasonFor("try { await node.cal(peer, {}) } catch (e) { tell(peer) }"),
+          /line 4: TypeError: node\.cal is not a function\. Your program catches/
+        )
+        // This program waits between its retries, so it gets a verdict.
+        const waiting = "Promise.resolve().then(() => nod.call(peer, {})).catch(() => setTimeout(tell, 500, peer))"
+        assert.match(await reasonFor(waiting), typo)
+      })
+    )
+
+    it.effect(
+      "marks a verdict as old while the editor has another program",
+      story(async ({ go, page, run, textOf, write }) => {
+        await go("1")
+        await write(nodeOf("echo"))
+        await run()
+        const counts = () => Promise.all([".outdated", ".next a.main"].map((each) => page.locator(each).count()))
+        assert.deepStrictEqual(await counts(), [0, 1])
+        await write("garbage(((")
+        assert.match(await textOf(".outdated"), /^This result is old\./)
+        assert.deepStrictEqual(await counts(), [1, 0])
+        await write(nodeOf("echo"))
+        await page.locator(".outdated").waitFor({ state: "detached" })
+        assert.deepStrictEqual(await counts(), [0, 1])
+      })
+    )
+
+    it.effect.each([
+      { id: "2", program: idsFrom('node.id + "-" + (n++ % 1000)'), last: "fails one of the 20 official tests" },
+      { id: "3c", program: nodeOf("flood"), last: "Change the smallest run" }
+    ])("makes a link of $id that shows and repeats its author's headline", ({ id, last, program }) =>
+      Effect.gen(function* () {
+        const [author, reader] = [yield* learner, yield* learner]
+        yield* Effect.promise(async () => {
+          await author.go(id)
+          await author.write(program)
+          await author.run()
+          await author.see(last)
+          const headline = await author.verdict()
+          await author.more("Make a link")
+          await author.page.waitForURL(/code=/)
+          await reader.go(new URL(author.page.url()).hash.slice(1))
+          await reader.see("This is how it ended for the author")
+          assert.strictEqual(await reader.textOf("h2"), headline)
+          assert.strictEqual(await reader.run(), headline)
+        })
+      }).pipe(Effect.scoped)
+    )
+
+    it.effect(
+      "names the field whose value it refuses",
+      story(async (tab) => {
+        await tab.go("3a")
+        await tab.page.locator("#test summary").click()
+        await tab.page.getByLabel("Nodes", { exact: true }).fill("1,5")
+        await submit(tab, "")
+        await tab.see(/^In the field “Nodes”: .*--node-count/)
+      })
     )
 
     it.effect(

@@ -6,8 +6,8 @@ import type { LiveTest, Runs } from "../../../../../pages/data/ServerApi.ts"
 import { start } from "../../Process.ts"
 
 /** Serves a store until the scope ends. */
-export const serve = Effect.fnUntraced(function* (store: string, env: Record<string, string> = {}) {
-  const server = yield* start(["serve", store, "--port", "0"], { env })
+export const serve = Effect.fnUntraced(function* (store: string, env: Record<string, string> = {}, cwd?: string) {
+  const server = yield* start(["serve", store, "--port", "0"], { env, ...(cwd && { cwd }) })
   const [url = ""] = (yield* server.line).split(" ")
   const client = HttpClient.filterStatusOk(yield* Effect.provide(HttpClient.HttpClient, FetchHttpClient.layer))
   /** Waits for the end of a test. */

@@ -46,6 +46,11 @@ export const endlessLoops: ReadonlyArray<Mistake> = [
     /^On n0, line 6: ReferenceError: nod is not defined\. After that: The loop in line 4 never came to an end/
   ],
   [
+    "retries that swallow a typo",
+    handlerWith('while (true) {\n  try {\n    return await nod.call("n0", {})\n  } catch {}\n}'),
+    /^On n0, line 6: ReferenceError: .*nod.*\. Your program catches this error again and again\. After that: The loop in line 4 /
+  ],
+  [
     "a loop around a loop that ends",
     handlerWith("for (;;) {\n  for (let i = 0; i < 1e6; i++) echo.length\n}"),
     stuck(4)
