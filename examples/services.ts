@@ -1,17 +1,13 @@
 /** A small use of each service of a node. The manual's page on the services quotes them. */
 import { Duration, Effect, Layer, Option, Ref, Schedule, Schema } from "effect"
-import { LinKv, Node, type NodeId, Policy, Rpc, RpcError, Timers } from "glomers"
+import { LinKv, Node, type NodeId, Policy, Rpc, type RpcError, Timers } from "glomers"
 
 export const Ping = Rpc.make("ping", { reply: { from: Schema.String } })
 
-/** Answers the pings of other nodes, and refuses those of clients. */
+/** Answers the pings of other nodes. */
 export const answerPings = Effect.gen(function* () {
   const node = yield* Node
-  yield* node.handle(Ping, (_, { src }) =>
-    node.nodeIds.includes(src)
-      ? Effect.succeed({ from: node.id })
-      : Effect.fail(new RpcError.NotSupported({ text: "only a node may ping" }))
-  )
+  yield* node.handle(Ping, () => Effect.succeed({ from: node.id }))
 })
 
 /** Sends at 0, 100 and 300 ms, and fails with `Timeout` at 700 ms. */

@@ -25,9 +25,6 @@ export * as MessageBudget from "./services/shared/MessageBudget.ts"
 export { NodeLimits } from "./services/shared/NodeLimits.ts"
 export * as Quota from "./services/shared/Quota.ts"
 
-// The handlers that only peers reach
-export * as Peers from "./services/shared/Peers.ts"
-
 // State on the node's disk
 export { launch } from "./services/node/launch.ts"
 export type { DurabilityLevel } from "./services/storage/Durability.ts"

@@ -4,13 +4,12 @@
  * These functions return promises, because a program calls them before its runtime exists, and they only import code.
  */
 import { type Challenge, findStrategy, type Strategy } from "./Challenge.ts"
-import { closedLayer, withClosedStrategies } from "./withClosedStrategies.ts"
 
 /** Loads the layer of a challenge's strategy, or of its default. Undefined if there is no such strategy. */
 export const loadLayer = async (id: string, name?: string): Promise<Strategy["layer"] | undefined> => {
   const layer = await defaults.find(([ids, own]) => ids.includes(id) && (name ?? own) === own)?.[2]()
   if (layer !== undefined) {
-    return closedLayer(layer)
+    return layer
   }
   const challenge = await load(id)
   return challenge && findStrategy(challenge, name)?.layer
@@ -19,8 +18,7 @@ export const loadLayer = async (id: string, name?: string): Promise<Strategy["la
 /** Loads the challenge with an id such as `3d`. Undefined if there is none. */
 export const load = async (id: string): Promise<Challenge | undefined> => {
   const exports = await folders.find(([ids]) => ids.includes(id))?.[1]()
-  const challenge = Object.values(exports ?? {}).find((each) => each.id === id)
-  return challenge && withClosedStrategies(challenge)
+  return Object.values(exports ?? {}).find((each) => each.id === id)
 }
 
 type Folder = readonly [ids: ReadonlyArray<string>, load: () => Promise<{ readonly [name: string]: Challenge }>]

@@ -9,7 +9,6 @@ import { linKv } from "./lin-kv/challenge.ts"
 import { challenge5a, challenge5b, challenge5c } from "./5-log/challenge.ts"
 import { challenge6a, challenge6b, challenge6c } from "./6-transactions/challenge.ts"
 import { challenge2 } from "./2-unique-ids/challenge.ts"
-import { withClosedStrategies } from "./withClosedStrategies.ts"
 
 /** All challenges in order of their ids. Those with a word as id are Maelstrom's other workloads. */
 export const challenges: ReadonlyArray<Challenge> = [
@@ -32,7 +31,7 @@ export const challenges: ReadonlyArray<Challenge> = [
   gSet,
   linKv,
   pnCounter
-].map(withClosedStrategies)
+]
 
 /** The ids of all challenges, in order. */
 export const ids: ReadonlyArray<string> = challenges.map(({ id }) => id)

@@ -1,9 +1,16 @@
 /**
  * One attempt of an `RpcClient`: sends a request to one node over HTTP, and decides what the outcome proves. An error
- * is definite only if the node says so, or if no connection was made.
+ * is definite only if the node says so or no connection was made, and only if the request was sent once.
  */
 import { Context, Effect, Function, Predicate, Result, Schema } from "effect"
-import { FetchHttpClient, type HttpBody, HttpClient, type HttpClientError, HttpClientRequest } from "effect/http"
+import {
+  FetchHttpClient,
+  type HttpBody,
+  HttpClient,
+  type HttpClientError,
+  HttpClientRequest,
+  UrlParams
+} from "effect/http"
 import * as HttpStatus from "../protocol/HttpStatus.ts"
 import { parseJson } from "../protocol/Json.ts"
 import { toJson } from "../protocol/Payload.ts"
@@ -19,14 +26,43 @@ export type HttpCall = (body: HttpBody.HttpBody) => Effect.Effect<unknown, RpcEr
 export const make = (http: HttpClient.HttpClient, rpc: AnyRpc, { host, href }: URL): HttpCall => {
   const post = HttpClientRequest.post(`${href.replace(/\/$/, "")}/${encodeURIComponent(rpc.type)}`)
   const decode = decoderOf(rpc, host)
-  return Effect.fnUntraced(
-    function* (body) {
-      const response = yield* http.execute(HttpClientRequest.setBody(post, body))
-      return yield* Effect.fromResult(decode(response.status, yield* response.text))
-    },
-    Effect.catchTag("HttpClientError", (error) => Effect.fail(ofTransport(host, error)))
-  )
+  return Effect.fnUntraced(function* (body) {
+    // An application's client may retry, which prepares the request again, or follow a redirect. Only this call sees
+    // the list.
+    const prepared: Array<HttpClientRequest.HttpClientRequest> = []
+    const watched = HttpClient.mapRequest(http, (request) => {
+      prepared.push(marked(request))
+      return prepared.at(-1)!
+    })
+    /** A later request's refusal says nothing about the first request. */
+    const judge = (error: RpcError, last: HttpClientRequest.HttpClientRequest): RpcError =>
+      error.definite && (prepared.length > 1 || prepared.some(({ urlParams }) => urlParams !== last.urlParams))
+        ? new Crash({ text: `the HTTP client has sent ${rpc.type} more than once: ${error.text}` })
+        : error
+    return yield* watched.execute(HttpClientRequest.setBody(post, body)).pipe(
+      Effect.flatMap((response) =>
+        Effect.flatMap(response.text, (text) =>
+          Effect.fromResult(Result.mapError(decode(response.status, text), (error) => judge(error, response.request)))
+        )
+      ),
+      Effect.catchTag("HttpClientError", (error) => Effect.fail(judge(ofTransport(host, error), error.request)))
+    )
+  })
 }
+
+/**
+ * Gives a request an object of parameters that no other request has. A copy with further headers keeps that object. A
+ * request that follows a redirect has another one, even if its URL is the same.
+ */
+const marked = ({
+  body,
+  hash,
+  headers,
+  method,
+  url,
+  urlParams
+}: HttpClientRequest.HttpClientRequest): HttpClientRequest.HttpClientRequest =>
+  HttpClientRequest.makeWith(method, url, UrlParams.make(urlParams.params), hash, headers, body)
 
 /** The HTTP client of the context, adjusted for {@link make}. */
 export const client: Effect.Effect<HttpClient.HttpClient, never, HttpClient.HttpClient> = Effect.gen(function* () {

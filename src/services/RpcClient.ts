@@ -12,6 +12,7 @@ import { MalformedRequest, type RpcError, Timeout } from "../protocol/RpcError.t
 import type { AnyRpcs } from "../protocol/Rpcs.ts"
 import { explain } from "../protocol/Text.ts"
 import * as HttpCall from "./HttpCall.ts"
+import * as Writes from "./Writes.ts"
 
 /**
  * A function for each call of a group, under its type. It fails with the node's error, or with one of these:
@@ -20,6 +21,7 @@ import * as HttpCall from "./HttpCall.ts"
  * - `MalformedRequest`, which is definite, if the request does not fit its schema.
  * - `Timeout` or `Crash`, which are indefinite, if the reply is late, cut off, unreadable or not a node's. A reset of
  *   the connection is a `Crash` even during a TLS handshake, because Node.js reports all resets alike.
+ * - `Crash` in place of any definite error, if the `HttpClient` has retried the request or followed a redirect.
  */
 export type RpcClient<R extends AnyRpc> = {
   readonly [Rpc in R as Rpc["type"]]: (request: Request<Rpc>) => Effect.Effect<Reply<Rpc>, RpcError>
@@ -28,8 +30,9 @@ export type RpcClient<R extends AnyRpc> = {
 /** The settings of a client. */
 export interface Options {
   /**
-   * How long a call may take, with all its attempts. Default: 10 seconds. However long this is, a node answers with
-   * `Timeout` if its handler takes more than 5 seconds.
+   * How long a call may take, with all its attempts. Default: 30 seconds, since it takes `fetch` and undici 10 seconds
+   * to give up on a machine that is off. However long this is, a node answers with `Timeout` if its handler takes more
+   * than 5 seconds.
    */
   readonly timeout?: Duration.Input | undefined
 
@@ -39,6 +42,7 @@ export interface Options {
 
 /**
  * Makes the client of the node at this URL, or of the nodes at these URLs. It opens no connection until its first call.
+ * It dies unless each URL begins with `http://` or `https://`, and has no login, query or fragment.
  *
  * A call begins at the node that answered last. After `TemporarilyUnavailable` it tries the next node, and it fails
  * with that error if the schedule ends, or if the time runs out between two attempts. After an unknown outcome it
@@ -53,9 +57,9 @@ export interface Options {
 export const make = Effect.fnUntraced(function* <R extends AnyRpc>(
   { calls }: AnyRpcs<R>,
   urls: string | URL | ReadonlyArray<string | URL>,
-  { schedule = Schedule.spaced("100 millis"), timeout = "10 seconds" }: Options = {}
+  { schedule = Schedule.spaced("100 millis"), timeout = "30 seconds" }: Options = {}
 ): Effect.fn.Return<RpcClient<R>, never, HttpClient.HttpClient> {
-  const nodes = Array.ensure(urls).map((url) => new URL(url))
+  const nodes = Array.ensure(urls).map(parseUrl)
   if (nodes.length === 0) {
     return yield* Effect.die(new RangeError("RpcClient.make needs the URL of at least one node"))
   }
@@ -74,27 +78,46 @@ export const make = Effect.fnUntraced(function* <R extends AnyRpc>(
     const noReplyFrom = (node: number) =>
       new Timeout({ text: `no reply to ${rpc.type} from ${nodes[node]!.host} within ${Duration.format(duration)}` })
 
-    return Effect.fnUntraced(function* (request) {
-      const body = yield* encode(rpc, request)
-      const progress = yield* Ref.make<Progress>({ node: yield* Ref.get(preferred) })
-      const attempt = Effect.gen(function* () {
-        const { node } = yield* Ref.updateAndGet(progress, ({ node }) => ({ node }))
-        return yield* sends[node]!(body).pipe(
-          Effect.onExit((exit) => record(node, exit)),
-          Effect.tapError((refusal) => Ref.set(progress, { node: after(node), refusal }))
-        )
-      })
-      const attempts = nodes.length === 1 ? attempt : Effect.retry(attempt, { while: isUnavailable, schedule })
-      const reply = yield* Effect.timeoutOption(attempts, duration)
-      if (Option.isSome(reply)) {
-        return reply.value
-      }
-      const { node, refusal } = yield* Ref.get(progress)
-      return yield* refusal ?? noReplyFrom(node)
-    })
+    return Effect.fnUntraced(
+      function* (request) {
+        const body = yield* encode(rpc, request)
+        const progress = yield* Ref.make<Progress>({ node: yield* Ref.get(preferred) })
+        const attempt = Effect.gen(function* () {
+          const { node } = yield* Ref.updateAndGet(progress, ({ node }) => ({ node }))
+          return yield* sends[node]!(body).pipe(
+            Effect.onExit((exit) => record(node, exit)),
+            Effect.tapError((refusal) => Ref.set(progress, { node: after(node), refusal }))
+          )
+        })
+        const attempts = nodes.length === 1 ? attempt : Effect.retry(attempt, { while: isUnavailable, schedule })
+        const reply = yield* Effect.timeoutOption(attempts, duration)
+        if (Option.isSome(reply)) {
+          return reply.value
+        }
+        const { node, refusal } = yield* Ref.get(progress)
+        return yield* refusal ?? noReplyFrom(node)
+      },
+      (call) => Writes.counted(call)
+    )
   }
   return Object.fromEntries(calls.map((rpc) => [rpc.type, callOf(rpc)])) as RpcClient<R>
 })
+
+/** No message quotes the URL, because any part of a mistyped URL may be a password. */
+const parseUrl = (text: string | URL, index: number): URL => {
+  const refusal = (reason: string) => new TypeError(`RpcClient.make refuses its URL number ${index + 1}: ${reason}`)
+  const url = URL.parse(text)
+  if (url === null || !["http:", "https:"].includes(url.protocol)) {
+    throw refusal("expected a URL that begins with http:// or https://, such as http://127.0.0.1:8080")
+  }
+  if (url.username !== "" || url.password !== "") {
+    throw refusal("it has a login. Let the HttpClient send that login, as with HttpClientRequest.basicAuth")
+  }
+  if (/[?#]/.test(url.href)) {
+    throw refusal("it has a query or a fragment, but the type of each call is appended to its path")
+  }
+  return url
+}
 
 /** How far a call has got. */
 interface Progress {

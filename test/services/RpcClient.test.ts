@@ -1,6 +1,7 @@
+import { inspect } from "node:util"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Fiber, Schedule } from "effect"
-import { HttpClient, HttpClientResponse } from "effect/http"
+import { HttpClient, HttpClientError, HttpClientResponse } from "effect/http"
 import { TestClock } from "effect/testing"
 import { RpcClient } from "../../src/client.ts"
 import { Counter } from "../../src/protocol.ts"
@@ -11,7 +12,9 @@ const behaviours = {
   busy: Effect.sync(() => Response.json({ code: 11, text: "busy" }, { status: 503 })),
   refusing: Effect.sync(() => Response.json({ code: 22, text: "no" }, { status: 409 })),
   crashing: Effect.sync(() => Response.json({ code: 13, text: "died" }, { status: 500 })),
-  frozen: Effect.never
+  frozen: Effect.never,
+  // Undici and `fetch` give up connecting after 10 s, and check that twice a second.
+  off: Effect.delay(Effect.fail({ code: "UND_ERR_CONNECT_TIMEOUT" }), "10500 millis")
 }
 
 /** A client of fake nodes, whose behaviour a test can change. Each node is named by one letter. */
@@ -22,7 +25,11 @@ const clientOf = Effect.fnUntraced(function* (
   const tried: Array<string> = []
   const http = HttpClient.make((request, { host }) => {
     tried.push(host)
-    return Effect.map(behaviours[nodes[host]!], (response) => HttpClientResponse.fromWeb(request, response))
+    return Effect.mapBoth(behaviours[nodes[host]!], {
+      onSuccess: (response) => HttpClientResponse.fromWeb(request, response),
+      onFailure: (cause) =>
+        new HttpClientError.HttpClientError({ reason: new HttpClientError.TransportError({ request, cause }) })
+    })
   })
   const urls = Object.keys(nodes).map((name) => `http://${name}`)
   const client = yield* Effect.provideService(RpcClient.make(Counter, urls, options), HttpClient.HttpClient, http)
@@ -110,6 +117,32 @@ describe("RpcClient with several nodes", () => {
   it.effect("sends a call once if it has one URL", () =>
     Effect.gen(function* () {
       assert.strictEqual(yield* (yield* clientOf({ a: "busy" })).call, "a TemporarilyUnavailable")
+    })
+  )
+
+  it.effect("gets past two machines that are off with its default timeout", () =>
+    Effect.gen(function* () {
+      assert.strictEqual(yield* (yield* clientOf({ a: "off", b: "off", c: "up" })).call, "abc ok")
+    })
+  )
+
+  it.effect.each([
+    ["http://ann:hunter2@a", "login"],
+    ["https://hunter2@a", "login"],
+    ["ann:hunter2@a", "http://"],
+    ["http://ann:hunter2/@a", "http://"],
+    ["localhost:8080", "http://"],
+    ["ws://a", "http://"],
+    ["http://a/?token=hunter2", "query"],
+    ["http://a/?", "query"],
+    ["http://a/#hunter2", "fragment"]
+  ] as const)("refuses the URL in %j, and quotes no password", ([url, reason]) =>
+    Effect.gen(function* () {
+      const make = RpcClient.make(Counter, ["http://a/api/", url])
+      const http = HttpClient.make(() => Effect.never)
+      const cause = yield* Effect.flip(Effect.sandbox(Effect.provideService(make, HttpClient.HttpClient, http)))
+      assert.match(Cause.pretty(cause), new RegExp(`URL number 2: .*${reason}`))
+      assert.notInclude(inspect(cause, { depth: 9 }), "hunter2")
     })
   )
 

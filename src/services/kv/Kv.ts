@@ -75,14 +75,14 @@ export interface Kv {
 
 /** Makes a key-value service from another database. Its tracing spans begin with `name` and have these attributes. */
 export const fromStore = (name: string, store: Store.Store, attributes: Tracer.SpanOptions["attributes"] = {}): Kv =>
-  make(name, Store.followingSchedules(name, store), attributes)
+  make(name, Store.countingWrites(Store.followingSchedules(name, store)), attributes)
 
 function ofService(name: string): Effect.Effect<Kv, never, Node> {
   return Effect.map(Node, (node) => make(name, Store.ofService(node, name), { node: node.id }))
 }
 
 function inMemory(name: string): Effect.Effect<Kv> {
-  return Effect.map(Store.inMemory, (store) => make(name, store, {}))
+  return Effect.map(Store.inMemory, (store) => make(name, Store.countingWrites(store), {}))
 }
 
 const make = (name: string, store: Store.Store, attributes: Tracer.SpanOptions["attributes"]): Kv => ({

@@ -9,13 +9,14 @@ import type { AnyRpc } from "../../protocol/Rpc.ts"
 import { Crash, type RpcError, toBody } from "../../protocol/RpcError.ts"
 import { reportDefect } from "../TestHooks.ts"
 import type { Connection } from "../transport/Connection.ts"
+import * as Writes from "../Writes.ts"
 import * as ReplyCheck from "./ReplyCheck.ts"
 
 /** Answers a request with the outcome of its handler. The reply is sent synchronously if the transport allows it. */
 export const answering = (
   transport: Connection,
   rpc: AnyRpc
-): ((request: Message, exit: Exit.Exit<unknown, RpcError>) => Effect.Effect<void>) => {
+): ((request: Message, exit: Exit.Exit<unknown, RpcError>, writes: Writes.Writes) => Effect.Effect<void>) => {
   const [encode, isEmpty] = [encoder(rpc.reply), hasNoFields(rpc.reply)]
   const hasWarned = Ref.makeUnsafe(false)
   const replyDespite = Effect.fnUntraced(function* (request: Message, mistake: ReplyCheck.Mistake) {
@@ -24,9 +25,9 @@ export const answering = (
     }
     yield* reply(transport, request, rpc.replyType, {})
   })
-  return (request, exit) => {
+  return (request, exit, writes) => {
     if (Exit.isFailure(exit)) {
-      return fail(transport, request, exit.cause)
+      return fail(transport, request, exit.cause, writes)
     }
     try {
       // The reply is measured before it is encoded, because a short request can ask for one long value many times.
@@ -77,9 +78,10 @@ export const refuse = (transport: Connection, request: Message, error: RpcError)
 }
 
 /** Replies with the error that a handler failed with, or with `Crash` if it died or was interrupted. */
-const fail = (transport: Connection, request: Message, cause: Cause.Cause<RpcError>) =>
+const fail = (transport: Connection, request: Message, cause: Cause.Cause<RpcError>, writes: Writes.Writes) =>
   Result.match(errorIn(cause), {
-    onSuccess: (error) => Effect.andThen(reportLostDetail(request, error), refuse(transport, request, error)),
+    onSuccess: (error) =>
+      Effect.andThen(reportLostDetail(request, error), refuse(transport, request, Writes.answerTo(error, writes))),
     onFailure: (other) => crash(transport, request, other)
   })
 
@@ -128,6 +130,13 @@ export const logFailure = (message: Message, cause: Cause.Cause<RpcError>) =>
 
 const logRefusal = (message: Message, reason: string) =>
   Effect.logWarning("Refused a message", reason, message.body).pipe(fromHandlers(message))
+
+/** Says how a program opens a handler to the client that it has refused. */
+export const logClosed = (message: Message): Effect.Effect<void> =>
+  Effect.logWarning(
+    `Refused ${message.body.type} of a client, because node.handle and node.receive answer only the nodes of the ` +
+      "cluster. To serve clients, use the toLayer of a group of calls, or Node.serve"
+  ).pipe(fromHandlers(message))
 
 /** Warns that the sender of a one-way message expects a reply in vain. */
 export const logUnanswered = (message: Message) =>

@@ -1,8 +1,9 @@
 /** The clients that wait for a server, by the numbers of their requests. The set is bounded, and every wait ends. */
 import { Array, Deferred, type Duration, Effect, Exit, HashMap, Option, Order, Ref, Semaphore } from "effect"
-import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
+import type { RpcError } from "../../protocol/RpcError.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
 import * as Quota from "../shared/Quota.ts"
+import * as Writes from "../Writes.ts"
 
 export interface Waiters<A> {
   /** Numbers a request, starting from 1, and waits for its answer. Fails at once if too many requests wait. */
@@ -80,4 +81,4 @@ export const make = Effect.fnUntraced(function* <A>(timeout: Duration.Duration):
   }
 })
 
-const overloaded = new TemporarilyUnavailable({ text: "too many requests are already waiting" })
+const overloaded = Writes.unavailable("too many requests are already waiting")

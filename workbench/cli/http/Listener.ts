@@ -47,7 +47,8 @@ export const isLocal = (host: string): boolean => /^(127\.[\d.]+|::1|localhost)$
  * connections while it stops. Its only listeners are then this one and Effect's fallback, which leaves it the answer.
  */
 const makeServer = () => {
-  const server = createServer()
+  // Effect listens for upgrades, and would close the connection of a client that offers one, such as Java's.
+  const server = createServer({ shouldUpgradeCallback: () => false })
   return server.on("request", (_, response) => {
     if (server.listenerCount("request") <= 2) {
       const { code, text } = new TemporarilyUnavailable({ text: "this server is starting or stopping" })

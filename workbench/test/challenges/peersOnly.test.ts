@@ -6,6 +6,7 @@ import * as raft from "../../../src/challenges/lin-kv/raft.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { Node, type NodeProgram, OneWay, Rpc, RpcServer, TestNode } from "../../../src/index.ts"
 import { Probe } from "../../../src/services/node/Probe.ts"
+import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
 import { settle, withTime } from "../../../test/support/services/settle.ts"
 import { withSamples } from "../../plan/Challenges.ts"
 import { workloads } from "../../workloads/Workloads.ts"
@@ -79,16 +80,33 @@ describe("a node that is not built in", () => {
     })
   )
 
-  it.effect("lets clients reach its own handlers and receivers, also beside those of the library", () =>
+  it.effect("lets clients reach Node.serve, but not its own receivers", () =>
     Effect.gen(function* () {
       const own = Layer.merge(
         Node.serve(Rpc.make("own", { reply: { from: Schema.String } }), (_, { src }) => Effect.succeed({ from: src })),
         Layer.effectDiscard(Node.use((node) => node.receive(OneWay.make("news"), () => Effect.void)))
       )
       const { node, senders } = yield* start(Layer.provide(own, broadcast.layer))
-      yield* node.deliver("c1", "n1", { type: "news" })
+      yield* Effect.forEach(["c1", "n1", "n2"], (src) => node.deliver(src, "n1", { type: "news" }))
       assert.include(yield* node.ask({ type: "own" }), { from: "c1" })
-      assert.deepStrictEqual(senders, ["c1"])
+      assert.deepStrictEqual(senders, ["n1", "n2"])
+    })
+  )
+
+  it.effect("refuses a client at node.handle, and logs once how to serve clients", () =>
+    Effect.gen(function* () {
+      const { entries, layer: settings } = LogRecorder.make()
+      const own = Layer.effectDiscard(Node.use((node) => node.handle(Rpc.make("own"), () => Effect.succeed({}))))
+      const node = yield* TestNode.start(own, { nodeIds: ["n1", "n2"], settings })
+      const replies = yield* Effect.forEach(["c1", "n1", "n2", "n3"], (src) => node.request(src, "n1", { type: "own" }))
+      assert.deepStrictEqual(
+        replies.map(({ code, type }) => code ?? type),
+        [10, "own_ok", "own_ok", 10]
+      )
+      assert.lengthOf(
+        entries.filter(({ text }) => /toLayer.*Node\.serve/.test(text)),
+        1
+      )
     })
   )
 })

@@ -37,7 +37,7 @@ const handlers: Layer.Layer<never, never, RpcServer | Node | SeqKv | Timers | Ow
       Effect.forEach(node.peers, (peer) => node.send(Share, peer, { own: total }), { discard: true })
     )
     yield* timers.recur("share this node's total", Schedule.spaced("1 second"), share)
-    yield* node.receive(Share, (shared, { src }) => (node.peers.includes(src) ? merge(src, shared.own) : Effect.void))
+    yield* node.receive(Share, (shared, { src }) => merge(src, shared.own))
 
     const fetch = Effect.fnUntraced(function* (peer: NodeId) {
       const stored = yield* store.readOption(peer, { schedule: Policy.resendUntilTimeout })

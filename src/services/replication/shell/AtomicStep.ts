@@ -16,6 +16,7 @@ import type { Action as ReplicaAction, Event, Of } from "../replica/ReplicaEvent
 import type { Options, Origin } from "../ReplicationOptions.ts"
 import type { Application } from "./Application.ts"
 import type { ReplicaJournal } from "./ReplicaJournal.ts"
+import * as Writes from "../../Writes.ts"
 
 export interface AtomicStep<A> {
   /** The log to which this node currently appends. */
@@ -115,7 +116,11 @@ export const make = <A>(
       }
       const written = application.write(item.value)
       const refusal = orElse && journal.refusalUnsafe(written.json)
-      return orElse && refusal ? [orElse(refusal), []] : [result, guarded(() => append(written, false))]
+      if (orElse && refusal) {
+        return [orElse(refusal), []]
+      }
+      Writes.beginUnsafe()
+      return [result, guarded(() => append(written, false))]
     }
   }
 }

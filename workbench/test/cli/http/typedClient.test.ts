@@ -146,6 +146,51 @@ describe.each(Object.entries(layers))("RpcClient on %s", (_, layer) => {
       }).pipe(Effect.provide(layer))
   )
 
+  const repeating = {
+    "retries a call that a node has begun": [
+      HttpClient.retryTransient({ times: 1 }),
+      (response: ServerResponse) => response.destroy()
+    ],
+    "follows a redirect": [HttpClient.followRedirects(), redirect(302)],
+    "follows a redirect to the same URL": [
+      HttpClient.followRedirects(),
+      (response: ServerResponse) => response.writeHead(307, { location: "/add" }).end()
+    ]
+  } as const
+
+  it.live.each(Object.entries(repeating))("takes no refusal for definite if its HTTP client %s", ([, [adapt, first]]) =>
+    Effect.gen(function* () {
+      const other = yield* serve(json(200, { value: 7 }))
+      for (const isServerGone of [false, true]) {
+        let count = 0
+        const server = createServer((_, response) => {
+          response.setHeader("connection", "close")
+          void (++count === 1 ? first(response) : json(409, { code: 22, text: "no" })(response))
+          void (isServerGone && server.close())
+        })
+        const urls = [`http://127.0.0.1:${yield* listen(server)}`, other.url]
+        const client = yield* Effect.updateService(RpcClient.make(Counter, urls), HttpClient.HttpClient, adapt)
+        const error = yield* Effect.flip(client.add({ delta: 1 }))
+        assert.match(`${error._tag} ${error.text}`, /^Crash .* more than once/)
+      }
+      assert.isEmpty(other.paths)
+    }).pipe(Effect.provide(layer))
+  )
+
+  it.live("passes a refusal on if an HTTP client that could repeat the call has sent it once", () =>
+    Effect.gen(function* () {
+      const { url } = yield* serve(json(409, { code: 22, text: "no" }))
+      const client = yield* Effect.updateService(clientOf(url), HttpClient.HttpClient, (http) =>
+        http.pipe(
+          HttpClient.mapRequest(HttpClientRequest.setUrlParam("key", "1")),
+          HttpClient.followRedirects(),
+          HttpClient.retryTransient({ times: 1 })
+        )
+      )
+      assert.strictEqual((yield* Effect.flip(client.read({})))._tag, "PreconditionFailed")
+    }).pipe(Effect.provide(layer))
+  )
+
   it.live("sends no request that does not fit its schema", () =>
     Effect.gen(function* () {
       const { paths, url } = yield* serve((response) => response.end("{}"))
