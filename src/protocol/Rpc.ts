@@ -26,6 +26,11 @@ export interface Rpc<
   readonly replyType: `${Type}_ok`
   readonly request: Schema.Struct<Request>
   readonly reply: Schema.Struct<Reply>
+  /**
+   * Whether the call is safe to repeat, because it only reads, or because its handler recognises a repeat by an id in
+   * the request. `RpcClient` then repeats it after an unknown outcome. `node.call` follows only its own schedule.
+   */
+  readonly isIdempotent?: boolean
   readonly documentation?: Documentation<Request, Reply>
 }
 
@@ -45,6 +50,7 @@ export interface AnyRpc {
   readonly replyType: string
   readonly request: Schema.Codec<unknown, unknown>
   readonly reply: Schema.Codec<unknown, unknown>
+  readonly isIdempotent?: boolean
   readonly documentation?: {
     readonly description: string
     readonly request?: unknown
@@ -60,7 +66,7 @@ export type Reply<R extends AnyRpc> = R["reply"]["Type"]
 
 /**
  * Makes an RPC from its name and payload fields, with documentation if other programs use it too. The type of the reply
- * is the request's with `_ok`, as in Maelstrom. Throws if `payload` has another key than `request` and `reply`.
+ * is the request's with `_ok`, as in Maelstrom. Throws if `payload` has an unknown key.
  *
  * ```ts
  * const Echo = Rpc.make("echo", { request: { echo: Schema.Json }, reply: { echo: Schema.Json } })
@@ -72,25 +78,32 @@ export function make<
   const Reply extends Schema.Struct.Fields = {}
 >(
   type: Type,
-  payload?: { readonly request?: Request; readonly reply?: Reply },
+  payload?: { readonly request?: Request; readonly reply?: Reply; readonly isIdempotent?: boolean },
   documentation?: Documentation<NoInfer<Request>, NoInfer<Reply>>
 ): Rpc<Type, Request, Reply>
 export function make(
   type: string,
-  payload: { readonly request?: Schema.Struct.Fields; readonly reply?: Schema.Struct.Fields } = {},
+  payload: {
+    readonly request?: Schema.Struct.Fields
+    readonly reply?: Schema.Struct.Fields
+    readonly isIdempotent?: boolean
+  } = {},
   documentation?: Documentation
 ): Rpc {
   // Node runs TypeScript unchecked, and an option such as Effect's `success` would leave the reply without fields.
-  const { reply = {}, request = {}, ...others } = payload
+  const { isIdempotent, reply = {}, request = {}, ...others } = payload
   const [unknown] = Object.keys(others)
   if (unknown !== undefined) {
-    throw new TypeError(`Rpc.make("${type}") has the unknown option ${unknown}, expected request or reply`)
+    throw new TypeError(
+      `Rpc.make("${type}") has the unknown option ${unknown}, expected request, reply or isIdempotent`
+    )
   }
   return {
     type,
     replyType: `${type}_ok`,
     request: Schema.Struct(request),
     reply: Schema.Struct(reply),
+    ...(isIdempotent === true && { isIdempotent }),
     ...(documentation && { documentation })
   }
 }

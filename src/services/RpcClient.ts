@@ -2,7 +2,8 @@
  * Calls a service over HTTP, as `glomers node --http` and `glomers bridge --http` serve it.
  *
  * An error is `definite` if the request has had no effect, and only then is the call safe to repeat. The client itself
- * repeats a call only after `TemporarilyUnavailable`, and only if it knows several nodes.
+ * repeats a call after `TemporarilyUnavailable` if it knows several nodes, and an idempotent call after an unknown
+ * outcome too.
  */
 import { Array, Duration, Effect, Exit, Option, Ref, Schedule } from "effect"
 import { HttpBody, type HttpClient } from "effect/http"
@@ -36,7 +37,7 @@ export interface Options {
    */
   readonly timeout?: Duration.Input | undefined
 
-  /** When a call tries the next node after `TemporarilyUnavailable`, if there are several. Default: after 100 ms. */
+  /** When a call that may be repeated makes its next attempt, and how many it makes. Default: after each 100 ms. */
   readonly schedule?: Schedule.Schedule<unknown, RpcError> | undefined
 }
 
@@ -47,6 +48,10 @@ export interface Options {
  * A call begins at the node that answered last. After `TemporarilyUnavailable` it tries the next node, and it fails
  * with that error if the schedule ends, or if the time runs out between two attempts. After an unknown outcome it
  * fails at once, and the next call begins at the next node. With one URL, a call is sent once.
+ *
+ * A call with `isIdempotent` also goes on after `Timeout` and `Crash`, and with one URL. It leaves a silent node after
+ * 3 seconds, and doubles that time whenever it does. Once an attempt has had an unknown outcome, the errors 1, 10, 11
+ * and 12 become a `Timeout`, because they speak only of their own attempt.
  *
  * ```ts
  * const urls = ["http://127.0.0.1:8080", "http://127.0.0.1:8081"]
@@ -74,31 +79,50 @@ export const make = Effect.fnUntraced(function* <R extends AnyRpc>(
     Ref.update(preferred, (old) => (isAnswer(exit) ? node : old === node ? after(node) : old))
 
   const callOf = (rpc: AnyRpc): ((request: unknown) => Effect.Effect<unknown, RpcError>) => {
+    const isIdempotent = rpc.isIdempotent === true
     const sends = nodes.map((url) => HttpCall.make(http, rpc, url))
-    const noReplyFrom = (node: number) =>
-      new Timeout({ text: `no reply to ${rpc.type} from ${nodes[node]!.host} within ${Duration.format(duration)}` })
+    const noReplyFrom = (node: number, waited: Duration.Duration) =>
+      new Timeout({ text: `no reply to ${rpc.type} from ${nodes[node]!.host} within ${Duration.format(waited)}` })
+    const mayRepeat = (error: RpcError): boolean =>
+      isIdempotent ? isUnavailable(error) || isUnknown(error) : isUnavailable(error) && nodes.length > 1
 
-    return Effect.fnUntraced(
-      function* (request) {
-        const body = yield* encode(rpc, request)
-        const progress = yield* Ref.make<Progress>({ node: yield* Ref.get(preferred) })
-        const attempt = Effect.gen(function* () {
-          const { node } = yield* Ref.updateAndGet(progress, ({ node }) => ({ node }))
-          return yield* sends[node]!(body).pipe(
-            Effect.onExit((exit) => record(node, exit)),
-            Effect.tapError((refusal) => Ref.set(progress, { node: after(node), refusal }))
-          )
-        })
-        const attempts = nodes.length === 1 ? attempt : Effect.retry(attempt, { while: isUnavailable, schedule })
-        const reply = yield* Effect.timeoutOption(attempts, duration)
-        if (Option.isSome(reply)) {
-          return reply.value
-        }
-        const { node, refusal } = yield* Ref.get(progress)
-        return yield* refusal ?? noReplyFrom(node)
-      },
-      (call) => Writes.counted(call)
-    )
+    const attempt = Effect.fnUntraced(function* (body: HttpBody.HttpBody, progress: Ref.Ref<Progress>) {
+      const { node, attemptTimeout } = yield* Ref.updateAndGet(progress, (old) => ({ ...old, last: undefined }))
+      const leave = Effect.suspend(() =>
+        Effect.andThen(
+          Ref.update(progress, (old) => ({ ...old, attemptTimeout: Duration.times(attemptTimeout, 2) })),
+          Effect.fail(noReplyFrom(node, attemptTimeout))
+        )
+      )
+      const send = Effect.onExit(sends[node]!(body), (exit) => record(node, exit))
+      return yield* Effect.tapError(
+        isIdempotent ? Effect.timeoutOrElse(send, { duration: attemptTimeout, orElse: () => leave }) : send,
+        (last) =>
+          Ref.update(progress, (old) => ({
+            ...old,
+            node: after(node),
+            last,
+            doubt: isUnknown(last) ? last : old.doubt
+          }))
+      )
+    })
+
+    const call = Effect.fnUntraced(function* (request: unknown) {
+      const body = yield* encode(rpc, request)
+      const progress = yield* Ref.make<Progress>({
+        node: yield* Ref.get(preferred),
+        attemptTimeout: firstAttemptTimeout
+      })
+      const tooLate = Effect.flatMap(Ref.get(progress), ({ last, node }) =>
+        Effect.fail(last ?? noReplyFrom(node, duration))
+      )
+      return yield* attempt(body, progress).pipe(
+        Effect.retry({ while: mayRepeat, schedule }),
+        Effect.timeoutOrElse({ duration, orElse: () => tooLate }),
+        Effect.catch((error) => Effect.flatMap(Ref.get(progress), ({ doubt }) => Effect.fail(despite(doubt, error))))
+      )
+    })
+    return (request) => Writes.counted(call(request))
   }
   return Object.fromEntries(calls.map((rpc) => [rpc.type, callOf(rpc)])) as RpcClient<R>
 })
@@ -124,8 +148,25 @@ interface Progress {
   /** The index of the node of the running attempt, or else of the next attempt. */
   readonly node: number
   /** The error of the last attempt, unless another attempt has begun since. */
-  readonly refusal?: RpcError
+  readonly last?: RpcError | undefined
+  /** The error of the last attempt whose outcome is unknown. */
+  readonly doubt?: RpcError | undefined
+  /** How long an attempt of an idempotent call waits for its reply. */
+  readonly attemptTimeout: Duration.Duration
 }
+
+/** A healthy node answers most requests much sooner. The time doubles, so that a slow handler or link gets through. */
+const firstAttemptTimeout = Duration.seconds(3)
+
+/** The error of a call, given an earlier attempt that may have taken effect. A handler's own decision stands. */
+const despite = (doubt: RpcError | undefined, error: RpcError): RpcError =>
+  doubt !== undefined &&
+  ["NodeNotFound", "NotSupported", "TemporarilyUnavailable", "MalformedRequest"].includes(error._tag)
+    ? new Timeout({ text: `${doubt.text}; a later attempt was refused: ${error.text}` })
+    : error
+
+/** A `CustomError` is indefinite too, but it is a handler's answer, which a repeat would only get again. */
+const isUnknown = ({ _tag }: RpcError): boolean => _tag === "Timeout" || _tag === "Crash"
 
 const isUnavailable = ({ _tag }: RpcError): boolean => _tag === "TemporarilyUnavailable"
 

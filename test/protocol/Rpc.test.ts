@@ -87,7 +87,7 @@ describe("Rpc.make", () => {
   it.each(["success", "payload", "error", "replies"])("refuses the unknown option %s", (option) => {
     assert.throws(
       () => Rpc.make("get", { request: {}, [option]: {} }),
-      `unknown option ${option}, expected request or reply`
+      `unknown option ${option}, expected request, reply or isIdempotent`
     )
   })
 })

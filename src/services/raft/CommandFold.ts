@@ -1,5 +1,5 @@
 /** The definition of an application that Raft replicates. */
-import type { Schema } from "effect"
+import type { Duration, Schema } from "effect"
 import type { Strictness } from "../shared/FoldCodec.ts"
 import type * as Timing from "./Timing.ts"
 
@@ -25,4 +25,8 @@ export interface CommandFold<State, C, A, S, Encoded = Schema.Json> extends Stri
   readonly snapshot: (state: State) => ReadonlyArray<S>
   /** Rebuilds the state from all elements of a snapshot, in their order. */
   readonly restore: (elements: ReadonlyArray<S>) => State
+  /** The schema of the results of `apply`. With it, `submit` takes an id, and keeps the result for a repeat. */
+  readonly result?: Schema.Codec<A, Encoded>
+  /** How long the id of a command is kept. The default is also the minimum: two minutes. */
+  readonly keepIdsFor?: Duration.Input
 }

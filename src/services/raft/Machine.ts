@@ -33,7 +33,7 @@ export interface Definition<State, Event, Action> {
   /** Performs an action without waiting, which would block steps. An event that it returns is handled at once. */
   readonly perform: (action: Action) => Effect.Effect<Event | void>
   /** Runs once a batch of the queue has been handled, with all of its actions. */
-  readonly onHandled?: (() => void) | undefined
+  readonly onHandled?: Effect.Effect<unknown>
 }
 
 export interface Options<Event> {
@@ -67,10 +67,9 @@ export const make = Effect.fnUntraced(function* <Event>({
         }
       })
       const next = Effect.flatMap(Queue.takeBetween(events, 1, maxBatch), handle)
-      return Effect.forever(onHandled === undefined ? next : Effect.map(next, onHandled), { disableYield: true }).pipe(
-        Effect.ensuring(Effect.andThen(Queue.shutdown(events), FiberMap.clear(running))),
-        haltOnDefect
-      )
+      return Effect.forever(onHandled === undefined ? next : Effect.andThen(next, onHandled), {
+        disableYield: true
+      }).pipe(Effect.ensuring(Effect.andThen(Queue.shutdown(events), FiberMap.clear(running))), haltOnDefect)
     },
     send,
     offer: (event) =>

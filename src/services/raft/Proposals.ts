@@ -8,9 +8,11 @@
  *   leader answers with the commands that are `Missing`, and only those are sent again.
  * - A follower's command crosses the link twice, to the leader and back, so a long one times out sooner there.
  */
+import type { Schema } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as LogCapacity from "../storage/LogCapacity.ts"
+import * as Envelope from "./Envelope.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type * as RaftMessage from "./RaftMessage.ts"
 import * as Rounds from "./Rounds.ts"
@@ -34,7 +36,7 @@ export const sendQueued = (server: Server): void => {
     const next = pending.get(number)
     if (leader === settings.self && next !== undefined) {
       // A leader's own command stays in the queue until it fits, so its client learns that it was never applied.
-      if (!LogCapacity.fits(journal, next.command)) {
+      if (!hasRoom(journal, next.command)) {
         break
       }
       journal = LogCapacity.including(journal, entryOf(server, next))
@@ -127,7 +129,7 @@ export const onPropose = (server: Server, proposals: ReadonlyArray<RaftMessage.P
     }
     if (role.unapplied.size >= settings.maxUncommitted) {
       settings.limits.reached("raftUncommitted")
-    } else if (LogCapacity.fits(server.journal, command)) {
+    } else if (hasRoom(server.journal, command)) {
       const entry = entryOf(server, proposal)
       role.unapplied.set(name, proposal)
       entries.push(entry)
@@ -138,6 +140,10 @@ export const onPropose = (server: Server, proposals: ReadonlyArray<RaftMessage.P
     storeEntries(server, RaftLog.lastIndex(log) + 1, entries)
   }
 }
+
+/** A full journal still takes the command to forget ids from its reserve, or it would stay full. */
+const hasRoom = (journal: LogCapacity.Usage, command: Schema.Json): boolean =>
+  LogCapacity.fits(journal, command) || Envelope.isForget(command)
 
 const entryOf = ({ term }: Server, { command, request }: RaftMessage.Proposal): RaftLog.Entry => ({
   term,

@@ -37,7 +37,7 @@ const documents = new Map([
  * `workbench/test/exports/service.slow.test.ts` test.
  */
 const isLeftOut = (line: string) =>
-  /^(npm|nix|nats-server|openssl|curl|npx vitest|node raftLockClient\.ts) |--cluster |--transport |glomers cluster |course\/anomalies\//.test(
+  /^(npm|nix|nats-server|openssl|curl|npx vitest|node \w+Client\.ts) |--cluster |--transport |glomers cluster |course\/anomalies\//.test(
     line
   )
 
