@@ -4,6 +4,7 @@ import { Cause, Effect, Fiber, Schedule } from "effect"
 import { HttpClient, HttpClientError, HttpClientResponse } from "effect/http"
 import { TestClock } from "effect/testing"
 import { RpcClient } from "../../src/client.ts"
+import { Rpc, Rpcs } from "../../src/index.ts"
 import { Counter } from "../../src/protocol.ts"
 import { withTime } from "../support/services/settle.ts"
 
@@ -12,6 +13,12 @@ const behaviours = {
   busy: Effect.sync(() => Response.json({ code: 11, text: "busy" }, { status: 503 })),
   refusing: Effect.sync(() => Response.json({ code: 22, text: "no" }, { status: 409 })),
   crashing: Effect.sync(() => Response.json({ code: 13, text: "died" }, { status: 500 })),
+  old: Effect.sync(() => Response.json({ code: 10, text: "no handler" }, { status: 501 })),
+  custom: Effect.sync(() => Response.json({ code: 1000, text: "mine" }, { status: 500 })),
+  slow: Effect.delay(
+    Effect.sync(() => Response.json({ value: 7 })),
+    "4500 millis"
+  ),
   frozen: Effect.never,
   // Undici and `fetch` give up connecting after 10 s, and check that twice a second.
   off: Effect.delay(Effect.fail({ code: "UND_ERR_CONNECT_TIMEOUT" }), "10500 millis")
@@ -20,7 +27,7 @@ const behaviours = {
 /** A client of fake nodes, whose behaviour a test can change. Each node is named by one letter. */
 const clientOf = Effect.fnUntraced(function* (
   nodes: Record<string, keyof typeof behaviours>,
-  options?: RpcClient.Options
+  { isIdempotent = false, ...options }: RpcClient.Options & { isIdempotent?: boolean } = {}
 ) {
   const tried: Array<string> = []
   const http = HttpClient.make((request, { host }) => {
@@ -32,7 +39,8 @@ const clientOf = Effect.fnUntraced(function* (
     })
   })
   const urls = Object.keys(nodes).map((name) => `http://${name}`)
-  const client = yield* Effect.provideService(RpcClient.make(Counter, urls, options), HttpClient.HttpClient, http)
+  const group = Rpcs.make(Rpc.make("read", { reply: Counter.read.reply.fields, isIdempotent }))
+  const client = yield* Effect.provideService(RpcClient.make(group, urls, options), HttpClient.HttpClient, http)
   const outcome = Effect.match(client.read({}), { onSuccess: () => "ok", onFailure: ({ _tag }) => _tag })
   /** Calls once. Returns the nodes that were tried since the last such call, and the outcome. */
   const call = Effect.map(withTime(outcome), (tag) => `${tried.splice(0).join("")} ${tag}`)
@@ -150,6 +158,43 @@ describe("RpcClient with several nodes", () => {
     Effect.gen(function* () {
       const cause = yield* Effect.flip(Effect.sandbox(clientOf({})))
       assert.include(Cause.pretty(cause), "at least one node")
+    })
+  )
+})
+
+describe("an idempotent call of RpcClient", () => {
+  const isIdempotent = true
+
+  it.effect.each([
+    [{ a: "crashing", b: "up" }, "ab ok"],
+    [{ a: "frozen", b: "busy", c: "up" }, "abc ok"],
+    [{ a: "off", b: "frozen", c: "up" }, "abc ok"],
+    [{ a: "slow" }, "aa ok"],
+    [{ a: "crashing", b: "refusing" }, "ab PreconditionFailed"],
+    [{ a: "custom", b: "up" }, "a CustomError"],
+    [{ a: "old", b: "up" }, "a NotSupported"],
+    [{ a: "crashing", b: "old" }, "ab Timeout"],
+    [{ a: "frozen", b: "busy", c: "busy" }, "abc Timeout"],
+    [{ a: "busy", b: "busy" }, "aba TemporarilyUnavailable"],
+    [{ a: "crashing" }, "aaa Crash"]
+  ] as const)("with three attempts has the nodes and the outcome %j", ([nodes, expected]) =>
+    Effect.gen(function* () {
+      const { call } = yield* clientOf({ ...nodes }, { isIdempotent, schedule: Schedule.recurs(2) })
+      assert.strictEqual(yield* call, expected)
+    })
+  )
+
+  it.effect("leaves a frozen node after three seconds, and begins the next call elsewhere", () =>
+    Effect.gen(function* () {
+      const { call } = yield* clientOf({ a: "frozen", b: "up" }, { isIdempotent, timeout: 3_200 })
+      assert.deepStrictEqual([yield* call, yield* call], ["ab ok", "b ok"])
+    })
+  )
+
+  it.effect("is not definite if its time runs out after a refusal that follows an unknown outcome", () =>
+    Effect.gen(function* () {
+      const { call } = yield* clientOf({ a: "crashing", b: "busy", c: "busy" }, { isIdempotent, timeout: 250 })
+      assert.strictEqual(yield* call, "abc Timeout")
     })
   )
 })

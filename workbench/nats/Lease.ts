@@ -66,8 +66,8 @@ export const take = Effect.fn("Lease.take")(function* (
     isHeld,
     isPredecessorGone,
     observer: rollbacks.observer,
-    /** Runs the call of a client that reaches this process without the server. */
-    answering: yield* guardAnswers(node, isHeld),
+    // These serve the clients that reach this process without the server.
+    ...(yield* guardAnswers(node, isHeld)),
     /** Fails when this process must end. */
     lost: Effect.raceFirst(lost, rolledBack)
   }

@@ -1,17 +1,19 @@
 /** A client in the same process as a node: its requests reach the node like those of any other client. */
-import { Deferred, Duration, Effect, type Schema } from "effect"
-import { parseJson } from "../../../src/protocol/Json.ts"
-import type { Body, Message, MessageId } from "../../../src/protocol/Message.ts"
+import { Deferred, Duration, Effect, Exit, type Schema } from "effect"
+import { Init, type Message, type MessageId } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { type RpcError, TemporarilyUnavailable } from "../../../src/protocol/RpcError.ts"
 import { errorOf } from "../../../src/services/node/PendingCalls.ts"
 import { within } from "../../../src/services/Time.ts"
 import type { Transport } from "../../../src/services/transport/Transport.ts"
+import { payloadOf } from "../../data/Bodies.ts"
 import { clientTimeout } from "../../nats/NatsNode.ts"
 
 export interface LocalClient {
-  /** Sends a request to the node and waits for the body of its reply, for as long as Maelstrom's clients do. */
-  call(type: string, payload: { readonly [key: string]: Schema.Json }): Effect.Effect<Body, RpcError>
+  /** Sends a request to the node, and waits for the JSON text of its reply's fields as long as Maelstrom's clients do. */
+  call(type: string, payload: { readonly [key: string]: Schema.Json }): Effect.Effect<string, RpcError>
+  /** Whether the node has answered its `init`. */
+  isUp(): boolean
 }
 
 /** Creates a client of `node`, and the transport for the node, which adds the client's requests to the given one. */
@@ -20,30 +22,40 @@ export const make = (
   transport: Transport["Service"]
 ): { readonly client: LocalClient; readonly transport: Transport["Service"] } => {
   // A request is never sent again, so a plain map does the job of `PendingCalls`, at half of its cost.
-  const waiting = new Map<MessageId, Deferred.Deferred<Body>>()
+  const waiting = new Map<MessageId, Deferred.Deferred<string, RpcError>>()
   let lastId = 0
+  let isUp = false
   let deliver: ((request: Message) => Effect.Effect<void>) | undefined
 
   const call: LocalClient["call"] = Effect.fnUntraced(function* (type, payload) {
     const send = deliver ?? (yield* new TemporarilyUnavailable({ text: `${node} is not up yet` }))
-    const [msg_id, reply] = [++lastId as MessageId, Deferred.makeUnsafe<Body>()]
+    const [msg_id, reply] = [++lastId as MessageId, Deferred.makeUnsafe<string, RpcError>()]
     waiting.set(msg_id, reply)
-    const body = yield* send({ src: self, dest: node, body: { ...payload, type, msg_id } }).pipe(
+    return yield* send({ src: self, dest: node, body: { ...payload, type, msg_id } }).pipe(
       Effect.andThen(Deferred.await(reply)),
       within(clientTimeout, `no reply to ${type} from ${node} within ${timeoutText}`),
       Effect.ensuring(Effect.sync(() => waiting.delete(msg_id)))
     )
-    return body.type === "error" ? yield* errorOf(body) : body
   })
 
-  /** Drops a message for which no call waits. */
+  /** Drops a message for which no call waits. A reply is written at once, as the node may still append to its lists. */
   const complete = ({ body }: Message): Effect.Effect<void> => {
     const reply = body.in_reply_to === undefined ? undefined : waiting.get(body.in_reply_to)
-    return reply === undefined ? Effect.void : Effect.asVoid(Deferred.succeed(reply, copy(body)))
+    if (reply === undefined) {
+      return Effect.void
+    }
+    const exit = body.type === "error" ? Exit.fail(errorOf(body)) : Exit.succeed(JSON.stringify(payloadOf(body)))
+    return Effect.asVoid(Deferred.done(reply, exit))
+  }
+
+  /** Whether a message of the node goes to the network. */
+  const isForNetwork = ({ body, dest }: Message): boolean => {
+    isUp ||= body.type === Init.replyType
+    return dest !== self
   }
 
   return {
-    client: { call },
+    client: { call, isUp: () => isUp },
     transport: {
       run: Effect.fnUntraced(function* <R>(onMessage: (message: Message) => Effect.Effect<void, never, R>) {
         const context = yield* Effect.context<R>()
@@ -54,16 +66,13 @@ export const make = (
           )
         return yield* transport.run(onMessage)
       }),
-      send: (message) => (message.dest === self ? Effect.suspend(() => complete(message)) : transport.send(message)),
-      sendUnsafe: (message) => message.dest !== self && transport.sendUnsafe(message)
+      send: (message) => (isForNetwork(message) ? transport.send(message) : Effect.suspend(() => complete(message))),
+      sendUnsafe: (message) => isForNetwork(message) && transport.sendUnsafe(message)
     }
   }
 }
 
 const timeoutText = Duration.format(clientTimeout)
-
-/** Copies a reply, as sending it would. It may contain a list to which the node still appends. */
-const copy = (body: Body): Body => parseJson(JSON.stringify(body)) as Body
 
 /** Cannot clash with a real address: it starts like a client's id but contains a space. */
 const self = NodeId.make("c local")

@@ -2,31 +2,19 @@
  * Serves the requests of a node over HTTP: `POST /send` with the fields of the request as JSON returns the
  * fields of the reply.
  */
-import { Array, ByteSize, Cause, Context, Effect, Layer, Predicate, Result, Schema, Struct } from "effect"
-import {
-  HttpIncomingMessage,
-  HttpRouter,
-  HttpServerError,
-  HttpServerResponse,
-  type HttpServerRequest
-} from "effect/http"
-import { HttpApi, HttpApiEndpoint, HttpApiGroup, HttpApiSchema, HttpApiSwagger, OpenApi } from "effect/http-api"
+import { Effect, type Scope } from "effect"
+import type { IncomingMessage, RequestListener } from "node:http"
 import type { Challenge } from "../../../src/challenges/Challenge.ts"
-import * as HttpStatus from "../../../src/protocol/HttpStatus.ts"
-import { parseJson } from "../../../src/protocol/Json.ts"
 import { Init } from "../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
-import { type Payload, toJson } from "../../../src/protocol/Payload.ts"
-import type { AnyRpc } from "../../../src/protocol/Rpc.ts"
-import { MalformedRequest, catalogue, toBody, type RpcError } from "../../../src/protocol/RpcError.ts"
-import { crashOf } from "../../../src/services/node/Replies.ts"
 import type { Transport } from "../../../src/services/transport/Transport.ts"
-import { payloadOf } from "../../data/Bodies.ts"
 import type { Lease } from "../../nats/Lease.ts"
-import { version } from "../../plan/Version.ts"
+import type { CannotRun } from "../../plan/CannotRun.ts"
 import type { AnyWorkload } from "../../workloads/Workload.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 import type { HttpAddress } from "../command-flags/CommonFlags.ts"
+import * as Calls from "./Calls.ts"
+import { describeCalls, paths } from "./describeCalls.ts"
 import * as Listener from "./Listener.ts"
 import * as LocalClient from "./LocalClient.ts"
 
@@ -37,155 +25,87 @@ import * as LocalClient from "./LocalClient.ts"
 export const serveNode = Effect.fn("serveNode")(function* (
   address: HttpAddress,
   challenge: Challenge | undefined,
-  { answering, node }: Pick<Lease, "answering" | "node">,
+  { answering, isAnswering, node }: Pick<Lease, "answering" | "isAnswering" | "node">,
   network: Transport["Service"]
-) {
-  const local = LocalClient.make(node, network)
-  const client: LocalClient.LocalClient = { call: (type, payload) => answering(local.client.call(type, payload)) }
-  const announce = Effect.fnUntraced(function* (url: string) {
-    yield* Effect.logInfo(`${node} answers at ${url}`)
-    if (!Listener.isLocal(address.host)) {
-      yield* Effect.logWarning(`Every client that can reach this machine can send requests to ${node}`)
+): Effect.fn.Return<Transport["Service"], CannotRun, Scope.Scope> {
+  const { client, transport } = LocalClient.make(node, network)
+  const offer = challenge === undefined ? anyCall : yield* offerOf(challenge, node)
+  const answer = yield* Calls.make((type, payload) => answering(client.call(type, payload)))
+
+  const listener: RequestListener = (request, response) => {
+    const name = nameOf(request)
+    const type = request.method === "POST" && name !== undefined ? offer.typeOf(name) : undefined
+    const page = isRead(request) && name !== undefined ? offer.pageOf(name) : undefined
+    if (type !== undefined) {
+      answer(type, request, response)
+    } else if (isHealthCheck(request)) {
+      Listener.sendJson(response, client.isUp() && isAnswering() ? 200 : 503, "{}", { "cache-control": "no-store" })
+    } else if (page !== undefined) {
+      page(request, response)
+    } else {
+      Calls.refuse(response, "noSuchCall", `there is no such call, expected a POST to ${offer.expected}`)
     }
+  }
+  const url = yield* Listener.listen(listener, {
+    address,
+    free: "port 0",
+    takesAnyHost: true,
+    // A load balancer may check a node under any name.
+    isHarmless: isHealthCheck,
+    refusal: (reason) => Calls.textOfRefusal("forbidden", reason)
   })
-  const calls = challenge === undefined ? anyRoutes(client) : routesOf(challenge, node, client)
-  yield* Layer.build(Listener.serve(calls, address, access, "port 0", announce))
-  return local.transport
+  yield* Effect.logInfo(`${node} answers at ${url}`)
+  if (!Listener.isLocal(address.host)) {
+    yield* Effect.logWarning(`Every client that can reach this machine can send requests to ${node}`)
+  }
+  return transport
 })
 
-const access: Listener.Access = { takesAnyHost: true, refuse: (reason) => ownRefusal("forbidden", reason) }
+/** The calls and the pages of a node, by the names in their paths. */
+interface Offer {
+  typeOf(name: string): string | undefined
+  pageOf(name: string): RequestListener | undefined
+  /** The paths of the calls, for the response to an unknown path. */
+  readonly expected: string
+}
 
-const routesOf = ({ id, title, workload }: Challenge, node: NodeId, client: LocalClient.LocalClient) => {
+/** Every type except `init`, which only the cluster may send. */
+const anyCall: Offer = {
+  typeOf: (name) => (name === "" || name === Init.type ? undefined : name),
+  pageOf: () => undefined,
+  expected: "/<type>"
+}
+
+const offerOf = Effect.fnUntraced(function* (
+  { id, title, workload }: Challenge,
+  node: NodeId
+): Effect.fn.Return<Offer, never, Scope.Scope> {
   const { rpcs, summary = "" }: AnyWorkload = workloads[workload]
-  return routes(`${node}: ${id}, ${title}`, summary, rpcs.calls, client)
-}
-
-/** `POST /<type>` for every type except `init`, which only the cluster may send. */
-const anyRoutes = (client: LocalClient.LocalClient) => {
-  const unknown = noSuchCall("/<type>")
-  const posts = HttpRouter.add("*", "/*", (request) =>
-    Effect.flatMap(HttpRouter.params, ({ "*": type = "" }) =>
-      request.method !== "POST" || type === "" || type === Init.type
-        ? Effect.succeed(unknown)
-        : answer(client, type, request)
-    )
-  )
-  return Layer.merge(posts, answeringFailures(unknown))
-}
-
-const make = (title: string, description: string, calls: ReadonlyArray<AnyRpc>) => {
-  const [first, ...others] = calls.map(endpoint)
-  return HttpApi.make("workload")
-    .add(HttpApiGroup.make("calls", { topLevel: true }).add(first!, ...others))
-    .annotateMerge(OpenApi.annotations({ title, description, version, transform: withoutSecurity }))
-}
-
-/** The API has no login, but the page would offer one. */
-const withoutSecurity = (document: { readonly [key: string]: any }) => ({
-  ...document,
-  components: Struct.omit(document["components"], ["securitySchemes"])
+  const pages = yield* Listener.ofRoutes(describeCalls(`${node}: ${id}, ${title}`, summary, rpcs.calls))
+  const types = rpcs.calls.map(({ type }) => type)
+  return {
+    // The node decodes the request with the same schemas, as for any client.
+    typeOf: (name) => types.find((type) => type === name.toLowerCase()),
+    pageOf: (name) => (paths.includes(name) ? pages : undefined),
+    expected: `one of: ${types.map((type) => `/${type}`).join(", ")}`
+  }
 })
 
-const endpoint = ({ documentation, reply, request, type }: AnyRpc) =>
-  HttpApiEndpoint.post(type, `/${type}`, {
-    payload: withExample(request, documentation?.request),
-    success: withExample(reply, documentation?.reply),
-    error: errors
-  }).annotateMerge(
-    documentation === undefined ? Context.empty() : OpenApi.annotations({ description: documentation.description })
-  )
-
-const withExample = (schema: Schema.Codec<unknown, unknown>, example: unknown = {}): Schema.Top =>
-  toJson(schema).annotate({ examples: [example] })
-
-/** The error codes of each status, for the page. */
-const errors = Object.entries(Array.groupBy(catalogue(), ({ code }) => String(HttpStatus.ofCode(code)))).map(
-  ([status, known]) =>
-    Schema.Struct({ code: Schema.Literals(known.map(({ code }) => code)), text: Schema.String })
-      .annotate({ description: known.map(({ code, meaning }) => `${code}: ${meaning}`).join(" ") })
-      .pipe(HttpApiSchema.status(Number(status)))
-)
-
-/**
- * `POST /<type>` for each call, `/openapi.json`, and a page at `/` that describes the calls and can send them. The page
- * loads nothing from other servers.
- */
-export const routes = (
-  title: string,
-  description: string,
-  calls: ReadonlyArray<AnyRpc>,
-  client: LocalClient.LocalClient
-) => {
-  const api = make(title, description, calls)
-  // The node decodes the request with the same schemas, as for any client.
-  const posts = calls.map(({ type }) =>
-    HttpRouter.route("POST", `/${type}`, (request) => answer(client, type, request))
-  )
-  const paths = calls.map(({ type }) => `/${type}`).join(", ")
-  return Layer.mergeAll(
-    HttpRouter.addAll(posts),
-    HttpRouter.add("GET", "/openapi.json", HttpServerResponse.jsonUnsafe(OpenApi.fromApi(api))),
-    HttpApiSwagger.layer(api, { path: "/" }),
-    HttpRouter.add("GET", "/favicon.ico", HttpServerResponse.empty()),
-    answeringFailures(noSuchCall(`one of: ${paths}`))
-  )
-}
-
-/**
- * Gives a `code` and a `text` to the responses that Effect would leave empty. Above all, Effect answers a request with
- * 503 if the server stops meanwhile, although the node may have executed that request.
- */
-const answeringFailures = (unknown: HttpServerResponse.HttpServerResponse) =>
-  HttpRouter.middleware(
-    (handler) =>
-      handler.pipe(
-        Effect.catchCauseIf(isRouteNotFound, () => Effect.succeed(unknown)),
-        Effect.catchCauseIf(
-          (cause) => !Cause.hasFails(cause),
-          (cause) => {
-            const crash = refusal(crashOf(cause, "the node stopped while it worked on this"))
-            // A stopping server waits for its connections to close.
-            return Effect.succeed(HttpServerResponse.setHeader(crash, "connection", "close"))
-          }
-        )
-      ),
-    { global: true }
-  )
-
-const isRouteNotFound = (cause: Cause.Cause<unknown>): boolean => {
-  const error = Cause.squash(cause)
-  return HttpServerError.isHttpServerError(error) && error.reason._tag === "RouteNotFound"
-}
-
-const answer = (client: LocalClient.LocalClient, type: string, request: HttpServerRequest.HttpServerRequest) =>
-  Effect.gen(function* () {
-    const text = yield* Effect.mapError(request.text, ({ reason }) =>
-      reason._tag === "RequestParseError" && reason.reason === "BodyTooLarge"
-        ? ownRefusal("tooLarge", `expected at most ${ByteSize.format(Listener.maxBodySize)}`)
-        : refusal(new MalformedRequest({ text: "the request cannot be read" }))
+/** The decoded path of a request without its outer slashes, or undefined if the path is malformed. */
+const nameOf = ({ url = "" }: IncomingMessage): string | undefined => {
+  try {
+    return decodeURIComponent(
+      url
+        .replace(/^https?:\/\/[^/]*|[?#].*/g, "")
+        .split("/")
+        .filter(Boolean)
+        .join("/")
     )
-    const reply = Effect.flatMap(Effect.fromResult(parse(text)), (payload) => client.call(type, payload))
-    return HttpServerResponse.jsonUnsafe(payloadOf(yield* Effect.mapError(reply, (error) => refusal(error))))
-  }).pipe(
-    Effect.catch((refused) => Effect.succeed(refused)),
-    Effect.provideService(HttpIncomingMessage.MaxBodySize, Listener.maxBodySize)
-  )
-
-/** The fields of a request; none without a body. Clients may not set the reserved keys of a message. */
-const parse = (text: string): Result.Result<Payload, MalformedRequest> => {
-  const parsed = Result.try(() => (text === "" ? {} : parseJson(text)))
-  return Result.isSuccess(parsed) && Predicate.isObject(parsed.success)
-    ? Result.succeed(payloadOf(parsed.success as Payload))
-    : Result.fail(new MalformedRequest({ text: "expected a JSON object" }))
+  } catch {
+    return undefined
+  }
 }
 
-const refusal = (error: RpcError) =>
-  HttpServerResponse.jsonUnsafe(payloadOf(toBody(error)), { status: HttpStatus.ofCode(error.code) })
+const isRead = ({ method }: IncomingMessage): boolean => method === "GET" || method === "HEAD"
 
-/** Refuses a request that has not reached the node. */
-const ownRefusal = (kind: keyof typeof HttpStatus.refusals, text: string) => {
-  const { code, status } = HttpStatus.refusals[kind]
-  return HttpServerResponse.jsonUnsafe({ code, text }, { status })
-}
-
-const noSuchCall = (paths: string) => ownRefusal("noSuchCall", `there is no such call, expected a POST to ${paths}`)
+const isHealthCheck = (request: IncomingMessage): boolean => isRead(request) && nameOf(request) === "health"

@@ -10,7 +10,7 @@ import { Nats } from "../Nats.ts"
 import { LeaseTime } from "./Terms.ts"
 
 /**
- * Returns the function that runs a client's call under the lease. The answers of one turn of the scheduler share a
+ * `answering` runs a client's call under the lease. The answers of one turn of the scheduler share a
  * round trip to the server, which begins after all of them are ready.
  */
 export const guardAnswers = Effect.fnUntraced(function* (node: NodeId, isHeld: () => boolean) {
@@ -18,8 +18,11 @@ export const guardAnswers = Effect.fnUntraced(function* (node: NodeId, isHeld: (
   const roundTrip = request((connection) => connection.flush())
   const isKnown = coalesce(Effect.isSuccess(Effect.timeout(roundTrip, yield* LeaseTime)))
 
-  return Effect.fnUntraced(function* <A>(call: Effect.Effect<A, RpcError>): Effect.fn.Return<A, RpcError> {
-    if (!isHeld() || !isConnected()) {
+  /** Whether this process takes a client's call now. */
+  const isAnswering = (): boolean => isHeld() && isConnected()
+
+  const answering = Effect.fnUntraced(function* <A>(call: Effect.Effect<A, RpcError>): Effect.fn.Return<A, RpcError> {
+    if (!isAnswering()) {
       return yield* new TemporarilyUnavailable({
         text: `the NATS server is away or slow, so ${node} takes no requests`
       })
@@ -29,4 +32,5 @@ export const guardAnswers = Effect.fnUntraced(function* (node: NodeId, isHeld: (
       ? answer
       : new Timeout({ text: `the NATS server is away or slow, so ${node} cannot confirm its answer` })
   })
+  return { answering, isAnswering }
 })

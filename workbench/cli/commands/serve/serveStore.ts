@@ -1,4 +1,5 @@
 /** Serves a store of runs over HTTP. */
+import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { Console, Effect, ErrorReporter, FileSystem, Layer } from "effect"
 import { prepareFolder, remark } from "../../output/Output.ts"
 import { HttpRouter, HttpServerResponse } from "effect/http"
@@ -19,24 +20,24 @@ const reporter = ErrorReporter.make(({ error, fiber }) =>
   fiber.getRef(Console.Console).error(`glomers: ${error.stack ?? error.message}`)
 )
 
-const access: Listener.Access = {
-  takesAnyHost: false,
-  refuse: (error) => HttpServerResponse.jsonUnsafe({ error }, { status: 403 })
-}
+const access = { free: "--port 0", takesAnyHost: false, refusal: (error: string) => JSON.stringify({ error }) }
 
 /** Serves until interrupted. Fails with `CannotRun` if the store does not exist or the port is taken. */
-export const serveStore = Effect.fn("serveStore")(function* ({ host, port, store }: Input<typeof parameters>) {
-  // The default store is created if necessary, since the page can start the first run.
-  yield* store === "store" ? prepareFolder(store) : Effect.void
-  const isLocal = Listener.isLocal(host)
-  const routes = Layer.mergeAll(appPage, StoredRuns.api, SweepApi.layer, TestApi.layer(isLocal), RunFiles.layer)
-  const announce = Effect.fnUntraced(function* (url: string) {
+export const serveStore = Effect.fn("serveStore")(
+  function* ({ host, port, store }: Input<typeof parameters>) {
+    // The default store is created if necessary, since the page can start the first run.
+    yield* store === "store" ? prepareFolder(store) : Effect.void
+    const isLocal = Listener.isLocal(host)
+    const routes = Layer.mergeAll(appPage, StoredRuns.api, SweepApi.layer, TestApi.layer(isLocal), RunFiles.layer)
+    const listener = yield* Listener.ofRoutes(Layer.provide(routes, Store.layer(store)))
+    const url = yield* Listener.listen(listener, { ...access, address: { host, port } })
     yield* Console.log(`${url} shows the runs in ${store}. Ctrl-C ends it.`)
     yield* remark(isLocal ? [] : ["warning: anyone who can reach this machine can view runs and start tests."])
-  })
-  const server = Listener.serve(Layer.provide(routes, Store.layer(store)), { host, port }, access, "--port 0", announce)
-  return yield* Layer.launch(Layer.provide(server, ErrorReporter.layer([reporter])))
-})
+    return yield* Effect.never
+  },
+  Effect.scoped,
+  Effect.provide([NodeHttpServer.layerHttpServices, ErrorReporter.layer([reporter])])
+)
 
 /**
  * Serves the page that shows runs: a single file for all addresses, which loads only data. Fails with `CannotRun` if

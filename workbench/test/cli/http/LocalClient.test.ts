@@ -7,7 +7,6 @@ import * as LocalClient from "../../../cli/http/LocalClient.ts"
 import * as NodeProgram from "../../../../src/services/node/NodeProgram.ts"
 import { TestTransport } from "../../../../src/services/transport/TestTransport.ts"
 import { Transport } from "../../../../src/services/transport/Transport.ts"
-import { payloadOf } from "../../../data/Bodies.ts"
 import { echo, slow } from "../../../../test/support/services/testChallenges.ts"
 
 const n0 = NodeId.make("n0")
@@ -27,7 +26,7 @@ describe("a client in the process of a node", () => {
       const client = yield* started(echo)
       const test = yield* TestTransport
       const sent = test.sent.length
-      assert.deepStrictEqual(payloadOf(yield* client.call("echo", { echo: [1] })), { echo: [1] })
+      assert.deepStrictEqual(JSON.parse(yield* client.call("echo", { echo: [1] })), { echo: [1] })
       assert.strictEqual((yield* Effect.flip(client.call("echo", {}))).code, 12)
       assert.strictEqual((yield* Effect.flip(client.call("ehco", {}))).code, 10)
       assert.strictEqual(test.sent.length, sent)
@@ -41,7 +40,7 @@ describe("a client in the process of a node", () => {
       yield* client.call("broadcast", { message: 1 })
       const read = yield* client.call("read", {})
       yield* client.call("broadcast", { message: 2 })
-      assert.deepStrictEqual(payloadOf(read), { messages: [1] })
+      assert.deepStrictEqual(JSON.parse(read), { messages: [1] })
     }).pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
   )
 
@@ -51,7 +50,7 @@ describe("a client in the process of a node", () => {
       const inTime = yield* Effect.forkScoped(client.call("slow", { millis: 4500 }))
       const late = yield* Effect.forkScoped(Effect.flip(client.call("slow", { millis: 5500 })))
       yield* TestClock.adjust("6 seconds")
-      assert.strictEqual((yield* Fiber.join(inTime)).type, "slow_ok")
+      assert.strictEqual(yield* Fiber.join(inTime), "{}")
       assert.strictEqual((yield* Fiber.join(late))._tag, "Timeout")
     }).pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
   )

@@ -56,7 +56,7 @@ describe.each([
       const stopping = yield* Effect.forkChild(stop)
       assert.match(yield* running.response, /^HTTP\/1.1 500 [^]*{"code":13,"text":"the node stopped/)
       later.socket.write(rest)
-      assert.match(yield* later.response, /^HTTP\/1.1 503 [^]*{"code":11,"text":"this server is starting or stopping"}/)
+      assert.match(yield* later.response, /^HTTP\/1.1 503 [^]*{"code":11,"text":"this server is stopping"}/)
       yield* Fiber.join(stopping)
     })
   )

@@ -1,36 +1,43 @@
-import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer } from "effect"
-import { HttpBody, HttpClient, HttpRouter } from "effect/http"
-import * as WorkloadRoutes from "../../../cli/http/serveNode.ts"
-import { KeyValue } from "../../../../src/protocol/Services.ts"
-import type { Body } from "../../../../src/protocol/Message.ts"
-import { CustomError, KeyDoesNotExist, PreconditionFailed, Timeout } from "../../../../src/protocol/RpcError.ts"
-import type { LocalClient } from "../../../cli/http/LocalClient.ts"
+import { Effect, Layer, Logger } from "effect"
+import { FetchHttpClient, HttpBody, HttpClient, HttpClientRequest } from "effect/http"
+import { get } from "node:http"
+import { find } from "../../../../src/challenges/registry.ts"
+import { serveNode } from "../../../cli/http/serveNode.ts"
+import { payloadOf } from "../../../data/Bodies.ts"
+import * as Ports from "../../../testbed/Ports.ts"
 
-/** A node that returns each request, and fails for some keys. */
-const client: LocalClient = {
-  call: (type, payload) => {
-    const details = { key: "k" }
-    switch (payload["key"]) {
-      case "absent":
-        return Effect.fail(new KeyDoesNotExist({ text: "no such key" }))
-      case "changed":
-        return Effect.fail(new PreconditionFailed({ text: "is 7", details }))
-      case "late":
-        return Effect.fail(new Timeout({ text: "no reply" }))
-      case "other":
-        return Effect.fail(new CustomError({ code: 1000, text: "other" }))
-      default:
-        return Effect.succeed({ type: `${type}_ok`, in_reply_to: 1, payload } as unknown as Body)
-    }
-  }
+const errors = {
+  absent: { code: 20, text: "no such key" },
+  changed: { code: 22, text: "is 7", key: "k" },
+  late: { code: 0, text: "no reply" },
+  other: { code: 1000, text: "other" }
 }
 
-const served = HttpRouter.serve(WorkloadRoutes.routes("n0", "A store.", KeyValue.calls, client), {
-  disableListenLog: true,
-  disableLogger: true
-}).pipe(Layer.provideMerge(NodeHttpServer.layerTest))
+/** Serves a node that returns each request, and fails for some keys. */
+const serve = Effect.fnUntraced(function* (challenge: string, isAnswering = () => true) {
+  const [port] = yield* Ports.reserve(1)
+  const network = { run: () => Effect.never, send: () => Effect.void, sendUnsafe: () => true }
+  const lease = { node: "n0", answering: (call) => call, isAnswering }
+  const transport = yield* serveNode({ host: "127.0.0.1", port: port! }, find(challenge), lease as never, network).pipe(
+    Effect.provide(Logger.layer([]))
+  )
+  const reply = (dest, body) => transport.send({ src: "n0", dest, body } as never)
+  const answer = ({ body, src }) => {
+    const error = errors[body.key]
+    const fields = error ? { ...error, type: "error" } : { type: `${body.type}_ok`, payload: payloadOf(body) }
+    return reply(src, { ...fields, in_reply_to: body.msg_id })
+  }
+  yield* Effect.forkScoped(transport.run(answer), { startImmediately: true })
+  return { url: `http://127.0.0.1:${port}`, comeUp: reply("c1", { type: "init_ok" }) }
+})
+
+const served = Layer.effect(
+  HttpClient.HttpClient,
+  Effect.zipWith(HttpClient.HttpClient, serve("lin-kv"), (http, { url }) =>
+    HttpClient.mapRequest(http, HttpClientRequest.prependUrl(url))
+  )
+).pipe(Layer.provide(FetchHttpClient.layer))
 
 /** Sends a body, and returns the status and text of the response. */
 const post = Effect.fnUntraced(function* (path: string, body: string) {
@@ -83,5 +90,45 @@ describe("the calls of a workload over HTTP", () => {
       const page = yield* (yield* HttpClient.get("/")).text
       assert.notMatch(page, /<(script|link|img)[^>]* (src|href)=/)
     }).pipe(Effect.provide(served))
+  )
+})
+
+describe.each([
+  ["a built-in node", "lin-kv"],
+  ["a bridge", ""]
+])("the HTTP server of %s", (_, challenge) => {
+  it.live("is healthy only while its node is up and holds its lease, under any host name", () =>
+    Effect.gen(function* () {
+      let isHeld = true
+      const { comeUp, url } = yield* serve(challenge, () => isHeld)
+      const health = Effect.callback<string>((resume) => {
+        get(`${url}/health`, { headers: { host: "bank" } }, async (response) =>
+          resume(Effect.succeed(`${response.statusCode} ${(await response.toArray()).join("")}`))
+        )
+      })
+      assert.strictEqual(yield* health, "503 {}")
+      yield* comeUp
+      assert.strictEqual(yield* health, "200 {}")
+      isHeld = false
+      assert.strictEqual(yield* health, "503 {}")
+    })
+  )
+
+  it.live.each([
+    ["/read/", 200],
+    ["//read?key=1", 200],
+    ["/%72ead", 200],
+    ["/%", 404],
+    ["/", 404],
+    ["/%69nit/", 404]
+  ] as const)("answers a POST to the path in %j with that status, and lets no other site embed it", ([path, status]) =>
+    Effect.gen(function* () {
+      const { url } = yield* serve(challenge)
+      const response = yield* Effect.promise(() => fetch(url + path, { method: "POST" }))
+      assert.deepStrictEqual(
+        [response.status, response.headers.get("cross-origin-resource-policy")],
+        [status, "same-origin"]
+      )
+    })
   )
 })

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Headers } from "effect/http"
-import { isForeign, isOwnHost, refusalOf } from "../../../cli/http/Listener.ts"
+import { isForeign, isOwnHost, refusalOf } from "../../../cli/http/Access.ts"
 
 describe("a request's host", () => {
   it.each(["127.0.0.1:8080", "localhost:8080", "LOCALHOST", "[::1]:8080", "192.168.1.7", "build-box:80"])(
