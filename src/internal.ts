@@ -20,7 +20,8 @@ export { retryAfterError } from "./services/Time.ts"
 export { startedAt } from "./services/shared/Incarnation.ts"
 export { Reconnections } from "./services/kv/Store.ts"
 
-// The limits of messages and queues
+// The limits of messages, queues and waits
+export * as Deadlines from "./services/Deadlines.ts"
 export * as MessageBudget from "./services/shared/MessageBudget.ts"
 export { NodeLimits } from "./services/shared/NodeLimits.ts"
 export * as Quota from "./services/shared/Quota.ts"

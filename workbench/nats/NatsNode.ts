@@ -157,7 +157,7 @@ export const makeClient = Effect.fn("NatsNode.makeClient")(function* (cluster: N
   // Not from the seeded `Random`: the id must differ between clients.
   const id = NodeId.make(`c${globalThis.crypto.randomUUID().slice(0, 8)}`)
   const transport = yield* NatsTransport.make(cluster, id)
-  const calls = makePendingCalls()
+  const calls = yield* makePendingCalls()
   const handlers = yield* Handlers.make(transport)
   yield* transport
     .run((message) =>

@@ -19,7 +19,7 @@ export interface Machine<Event> {
    * Queues an event without waiting. Returns false if the queue is full, or the machine has stopped. A full batch wakes
    * an idle machine at once, so a burst of input does not fill the queue before the machine has run.
    */
-  offer(event: Event): Effect.Effect<boolean>
+  offerUnsafe(event: Event): boolean
   /** Queues an event after each delay of a schedule. Replaces a running timer of the same name. */
   startTimer(name: string, schedule: Schedule.Schedule<unknown>, event: Event): Effect.Effect<void>
   /** Stops a timer. An event that the timer has already queued is still handled. */
@@ -72,14 +72,13 @@ export const make = Effect.fnUntraced(function* <Event>({
       }).pipe(Effect.ensuring(Effect.andThen(Queue.shutdown(events), FiberMap.clear(running))), haltOnDefect)
     },
     send,
-    offer: (event) =>
-      Effect.sync(() => {
-        const isQueued = Queue.offerUnsafe(events, event)
-        if (isUrgent(event) || Queue.sizeUnsafe(events) >= Math.min(maxBatch, capacity)) {
-          Queue.flushUnsafe(events)
-        }
-        return isQueued
-      }),
+    offerUnsafe: (event) => {
+      const isQueued = Queue.offerUnsafe(events, event)
+      if (isUrgent(event) || Queue.sizeUnsafe(events) >= Math.min(maxBatch, capacity)) {
+        Queue.flushUnsafe(events)
+      }
+      return isQueued
+    },
     startTimer: (name, schedule, event) => {
       const timer = Effect.scoped(Effect.andThen(timers.recur(name, schedule, send(event)), Effect.never))
       return Effect.asVoid(FiberMap.run(running, name, timer))

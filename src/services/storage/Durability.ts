@@ -1,8 +1,8 @@
 /** The levels of durability: when a node may acknowledge a write. */
-import { Context, Effect, Schema } from "effect"
-import type { RpcError } from "../../protocol/RpcError.ts"
+import { Context, Effect, Schema, type Scope } from "effect"
+import { type RpcError, Timeout } from "../../protocol/RpcError.ts"
+import * as Deadlines from "../Deadlines.ts"
 import * as Policy from "../Policy.ts"
-import * as Time from "../Time.ts"
 import { ClosedLog, StorageError } from "./StorageError.ts"
 
 /**
@@ -49,15 +49,12 @@ export const keepsJournal = Effect.fnUntraced(function* (name: string): Effect.f
  * with `Timeout` after `Policy.WaitTimeout`, and with `Crash` if the disk fails. A closed log ends in that `Timeout`,
  * as the waits for peers do in a stopping node.
  */
-export const durably = (level: DurabilityLevel) =>
-  Effect.map(
-    Policy.WaitTimeout,
-    (duration) =>
-      (wait: Effect.Effect<void, StorageError>): Effect.Effect<void, RpcError> =>
-        wait.pipe(
-          Effect.catch((error) =>
-            error instanceof ClosedLog ? Effect.never : Effect.fail(StorageError.toCrash(error))
-          ),
-          Time.within(duration, `it is not ${level} yet`)
-        )
-  )
+export const durably = Effect.fnUntraced(function* (
+  level: DurabilityLevel
+): Effect.fn.Return<(wait: Effect.Effect<void, StorageError>) => Effect.Effect<void, RpcError>, never, Scope.Scope> {
+  const [duration, deadlines] = [yield* Policy.WaitTimeout, yield* Deadlines.make]
+  const tooLate = () => Effect.fail(new Timeout({ text: `it is not ${level} yet` }))
+  const onError = (error: StorageError) =>
+    error instanceof ClosedLog ? Effect.never : Effect.fail(StorageError.toCrash(error))
+  return (wait) => deadlines.timeoutOrElse(Effect.catch(wait, onError), duration, tooLate)
+})

@@ -49,7 +49,10 @@ describe("a machine", () => {
         const record = (_: undefined, events: ReadonlyArray<string>) => (batches.push(events.join("")), [])
         yield* Effect.forkScoped(machine.run({ state: undefined, step: record, perform: () => Effect.void }))
         yield* settle
-        assert.notInclude(yield* Effect.forEach("abcdefg!hi", machine.offer), false)
+        assert.notInclude(
+          Array.from("abcdefg!hi", (event) => machine.offerUnsafe(event)),
+          false
+        )
         yield* settle
         assert.deepStrictEqual(batches, ["abc", "def", "g!", "hi"])
       }).pipe(Effect.provide(Timers.layer)),
@@ -60,7 +63,7 @@ describe("a machine", () => {
     Effect.gen(function* () {
       const { machine } = yield* start(2)
       yield* Effect.andThen(machine.send("busy"), settle)
-      assert.deepStrictEqual(yield* Effect.forEach(["a", "b", "c"], machine.offer), [true, true, false])
+      assert.deepStrictEqual(["a", "b", "c"].map(machine.offerUnsafe), [true, true, false])
       const sending = yield* Effect.forkChild(machine.send("d"))
       yield* TestClock.adjust("1 second")
       assert.isUndefined(sending.pollUnsafe())
@@ -72,7 +75,7 @@ describe("a machine", () => {
     Effect.gen(function* () {
       const { fiber, machine } = yield* start(1)
       yield* Effect.andThen(settle, Fiber.interrupt(fiber))
-      assert.isFalse(yield* machine.offer("a"))
+      assert.isFalse(machine.offerUnsafe("a"))
       yield* withTime(Effect.forEach(["b", "c"], machine.send), "10 millis")
     }).pipe(Effect.provide(Timers.layer))
   )

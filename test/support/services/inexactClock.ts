@@ -44,7 +44,7 @@ export const timesOfCall = (
 ) =>
   timesOn(offMillis, millis, (record) =>
     Effect.catch(
-      makePendingCalls().call("ping", "n1", () => record, { schedule }),
+      Effect.scoped(Effect.flatMap(makePendingCalls(), ({ call }) => call("ping", "n1", () => record, { schedule }))),
       ({ text }) => Effect.map(record, () => errors.push(text))
     )
   )

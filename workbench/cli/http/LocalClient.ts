@@ -1,10 +1,10 @@
 /** A client in the same process as a node: its requests reach the node like those of any other client. */
-import { Deferred, Duration, Effect, Exit, type Schema } from "effect"
+import { Deferred, Duration, Effect, Exit, type Schema, type Scope } from "effect"
 import { Init, type Message, type MessageId } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import { type RpcError, TemporarilyUnavailable } from "../../../src/protocol/RpcError.ts"
+import { type RpcError, TemporarilyUnavailable, Timeout } from "../../../src/protocol/RpcError.ts"
 import { errorOf } from "../../../src/services/node/PendingCalls.ts"
-import { within } from "../../../src/services/Time.ts"
+import * as Deadlines from "../../../src/services/Deadlines.ts"
 import type { Transport } from "../../../src/services/transport/Transport.ts"
 import { payloadOf } from "../../data/Bodies.ts"
 import { clientTimeout } from "../../nats/NatsNode.ts"
@@ -17,10 +17,11 @@ export interface LocalClient {
 }
 
 /** Creates a client of `node`, and the transport for the node, which adds the client's requests to the given one. */
-export const make = (
+export const make = Effect.fnUntraced(function* (
   node: NodeId,
   transport: Transport["Service"]
-): { readonly client: LocalClient; readonly transport: Transport["Service"] } => {
+): Effect.fn.Return<{ readonly client: LocalClient; readonly transport: Transport["Service"] }, never, Scope.Scope> {
+  const deadlines = yield* Deadlines.make
   // A request is never sent again, so a plain map does the job of `PendingCalls`, at half of its cost.
   const waiting = new Map<MessageId, Deferred.Deferred<string, RpcError>>()
   let lastId = 0
@@ -31,10 +32,18 @@ export const make = (
     const send = deliver ?? (yield* new TemporarilyUnavailable({ text: `${node} is not up yet` }))
     const [msg_id, reply] = [++lastId as MessageId, Deferred.makeUnsafe<string, RpcError>()]
     waiting.set(msg_id, reply)
-    return yield* send({ src: self, dest: node, body: { ...payload, type, msg_id } }).pipe(
-      Effect.andThen(Deferred.await(reply)),
-      within(clientTimeout, `no reply to ${type} from ${node} within ${timeoutText}`),
-      Effect.ensuring(Effect.sync(() => waiting.delete(msg_id)))
+    const tooLate = () => new Timeout({ text: `no reply to ${type} from ${node} within ${timeoutText}` })
+    const rest = send({ src: self, dest: node, body: { ...payload, type, msg_id } })
+    // A node usually takes a request at once. Otherwise the deadline must also end the wait for the node's input.
+    const answer =
+      rest === Effect.void
+        ? deadlines.await(reply, clientTimeout, () => Deferred.fail(reply, tooLate()))
+        : deadlines.timeoutOrElse(Effect.andThen(rest, Deferred.await(reply)), clientTimeout, () =>
+            Effect.fail(tooLate())
+          )
+    return yield* Effect.ensuring(
+      answer,
+      Effect.sync(() => waiting.delete(msg_id))
     )
   })
 
@@ -59,18 +68,17 @@ export const make = (
     transport: {
       run: Effect.fnUntraced(function* <R>(onMessage: (message: Message) => Effect.Effect<void, never, R>) {
         const context = yield* Effect.context<R>()
-        deliver = (request) =>
-          Effect.setContext(
-            Effect.suspend(() => onMessage(request)),
-            context
-          )
+        deliver = (request) => {
+          const rest = onMessage(request)
+          return rest === Effect.void ? Effect.void : Effect.setContext(rest, context)
+        }
         return yield* transport.run(onMessage)
       }),
       send: (message) => (isForNetwork(message) ? transport.send(message) : Effect.suspend(() => complete(message))),
       sendUnsafe: (message) => isForNetwork(message) && transport.sendUnsafe(message)
     }
   }
-}
+})
 
 const timeoutText = Duration.format(clientTimeout)
 

@@ -28,7 +28,7 @@ export const serveNode = Effect.fn("serveNode")(function* (
   { answering, isAnswering, node }: Pick<Lease, "answering" | "isAnswering" | "node">,
   network: Transport["Service"]
 ): Effect.fn.Return<Transport["Service"], CannotRun, Scope.Scope> {
-  const { client, transport } = LocalClient.make(node, network)
+  const { client, transport } = yield* LocalClient.make(node, network)
   const offer = challenge === undefined ? anyCall : yield* offerOf(challenge, node)
   const answer = yield* Calls.make((type, payload) => answering(client.call(type, payload)))
 

@@ -13,7 +13,7 @@ const n0 = NodeId.make("n0")
 
 /** Starts a node with a client in its process. */
 const started = Effect.fnUntraced(function* (behaviour: NodeProgram.NodeLayer) {
-  const { client, transport } = LocalClient.make(n0, yield* Transport)
+  const { client, transport } = yield* LocalClient.make(n0, yield* Transport)
   yield* NodeProgram.run(behaviour).pipe(Effect.provideService(Transport, transport), Effect.forkScoped)
   const test = yield* TestTransport
   yield* test.request("c1", "n0", { type: "init", node_id: "n0", node_ids: ["n0"] })
@@ -57,7 +57,7 @@ describe("a client in the process of a node", () => {
 
   it.effect("is refused as temporarily unavailable until the node has started", () =>
     Effect.gen(function* () {
-      const { client } = LocalClient.make(n0, yield* Transport)
+      const { client } = yield* LocalClient.make(n0, yield* Transport)
       assert.strictEqual((yield* Effect.flip(client.call("echo", { echo: 1 })))._tag, "TemporarilyUnavailable")
     }).pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
   )

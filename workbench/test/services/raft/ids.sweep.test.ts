@@ -54,7 +54,7 @@ const run = <A>(
     Layer.succeed(NodeLimits, earlySnapshots)
   ])
   return Simulation.run(layer, { size: 3, ...options }, (cluster) =>
-    Effect.andThen(Effect.sleep("2 seconds"), test({ ...cluster, folds, states }))
+    Effect.andThen(Effect.sleep("2 seconds"), test(Object.assign(Object.create(cluster), { folds, states })))
   )
 }
 
@@ -166,7 +166,10 @@ describe("the id of a command", () => {
             let count = 0
             const fill = Effect.suspend(() => Effect.map(atOf(nodes[count % 3]!, idOf(count), 0), () => count++))
             for (const limit of [30, 60]) {
-              assert.match((yield* Effect.flip(Effect.repeat(fill, { times: 1_000 }))).text, /is full|not committed in time|too busy/)
+              assert.match(
+                (yield* Effect.flip(Effect.repeat(fill, { times: 1_000 }))).text,
+                /is full|not committed in time|too busy/
+              )
               assert.isAbove(count, limit)
               yield* Effect.sleep("100 seconds")
               assert.include(
@@ -210,13 +213,14 @@ describe("the id of a command", () => {
 
 describe("a log without ids", () => {
   const traffic = (first: object) =>
-    run(first, ({ journal, nodes }) =>
+    run(first, (cluster) =>
       Effect.gen(function* () {
+        const { nodes } = cluster
         yield* nodes[2].crash
         yield* Effect.sleep("3 seconds")
         yield* Effect.forEach(Array.range(1, 30), (value) => nodes[0].call(Service.add, { value }))
         yield* Effect.andThen(nodes[2].restart, Effect.sleep("3 seconds"))
-        return JSON.stringify(yield* journal.entries)
+        return JSON.stringify(cluster.journal.map(({ message }) => message.body))
       })
     )
 

@@ -1,0 +1,116 @@
+import { setFlagsFromString } from "node:v8"
+import { runInNewContext } from "node:vm"
+import { assert, describe, it } from "@effect/vitest"
+import { Clock, Deferred, Duration, Effect, Exit, Fiber, Schema, Scope } from "effect"
+import { TestClock } from "effect/testing"
+import * as Deadlines from "../../src/services/Deadlines.ts"
+import { jumpingClock } from "../support/services/jumpingClock.ts"
+import { settle } from "../support/services/settle.ts"
+
+const upTo = (maximum: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum }))
+
+/** The times are in steps of 100 ms. Each kind of event has its own offset, because a tie may go either way. */
+const Wait = Schema.Struct({
+  starts: upTo(15),
+  lasts: Schema.NullOr(upTo(15)),
+  endsAfter: Schema.NullOr(upTo(15)),
+  isInterruptedAfter: Schema.NullOr(upTo(30)),
+  ending: Schema.Literals(["succeeds", "fails", "dies"])
+})
+
+const endings = { succeeds: Exit.succeed("done"), fails: Exit.fail("no"), dies: Exit.die("bug") }
+const late = Effect.succeed("late")
+
+type Timed = (
+  deferred: Deferred.Deferred<string, string>,
+  duration: Duration.Duration,
+  log
+) => Effect.Effect<string, string>
+
+/** A wait with a slow clean-up. */
+const working = (deferred, log) =>
+  Effect.onInterrupt(Deferred.await(deferred), () => Effect.delay(log("cleaned up"), 3))
+
+const kinds = (deadlines: Deadlines.Deadlines): Record<string, readonly [ours: Timed, effects: Timed]> => ({
+  await: [
+    (deferred, duration) => deadlines.await(deferred, duration, () => Deferred.complete(deferred, late)),
+    (deferred, duration) => Effect.timeoutOrElse(Deferred.await(deferred), { duration, orElse: () => late })
+  ],
+  timeoutOrElse: [
+    (deferred, duration, log) => deadlines.timeoutOrElse(working(deferred, log), duration, () => late),
+    (deferred, duration, log) => Effect.timeoutOrElse(working(deferred, log), { duration, orElse: () => late })
+  ]
+})
+
+/** Starts a wait, and returns the list that gets its events with their times. */
+const start = Effect.fnUntraced(function* (timed: Timed, wait: typeof Wait.Type) {
+  const events: Array<string> = []
+  const log = (event: string) => Effect.map(Clock.monotonicTimeNanos, (nanos) => events.push(`${nanos} ${event}`))
+  const after = (steps: number | null, offset: number) => Effect.sleep(100 * (steps ?? Infinity) + offset)
+  yield* Effect.gen(function* () {
+    const deferred = yield* Deferred.make<string, string>()
+    const duration = Duration.millis(100 * (wait.lasts ?? Infinity) + 10)
+    const fiber = yield* Effect.forkChild(timed(deferred, duration, log))
+    yield* Effect.forkChild(Effect.andThen(after(wait.endsAfter, 0), Deferred.done(deferred, endings[wait.ending])))
+    yield* Effect.forkChild(Effect.andThen(after(wait.isInterruptedAfter, 20), Fiber.interrupt(fiber)))
+    const exit = yield* Fiber.await(fiber)
+    yield* log(Exit.isSuccess(exit) ? exit.value : exit.cause.reasons[0]!._tag)
+  }).pipe(Effect.delay(100 * wait.starts), Effect.forkChild)
+  return events
+})
+
+describe.each(["await", "timeoutOrElse"])("Deadlines.%s", (kind) => {
+  it.effect.prop(
+    "has the results and the times of Effect.timeoutOrElse, even with a wrong wall clock or a closed scope",
+    [Schema.Array(Wait), Schema.Literals([0, -60_000, 60_000]), Schema.Boolean],
+    ([waits, jump, closesEarly]) =>
+      Effect.gen(function* () {
+        const withClock = Effect.provideService(Clock.Clock, yield* jumpingClock(jump))
+        const scope = yield* Scope.fork(yield* Effect.scope)
+        const both = kinds(yield* withClock(Scope.provide(Deadlines.make, scope)))[kind]!
+        const events = yield* Effect.forEach(both, (timed) =>
+          withClock(Effect.forEach(waits, (wait) => start(timed, wait)))
+        )
+        yield* Effect.andThen(settle, TestClock.adjust(750))
+        yield* closesEarly ? Scope.close(scope, Exit.void) : Effect.void
+        yield* TestClock.adjust("5 seconds")
+        assert.deepStrictEqual(events[0], events[1])
+      }).pipe(Effect.provide(TestClock.layer()))
+  )
+
+  it.live("shares one timer, keeps no memory of a wait that has ended, and no timer beyond its scope", () =>
+    Effect.gen(function* () {
+      const clock = yield* Clock.Clock
+      const timers = { started: 0, running: 0 }
+      const sleep = (duration) =>
+        Effect.suspend(() => {
+          timers.started += 1
+          timers.running += 1
+          return Effect.ensuring(
+            clock.sleep(duration),
+            Effect.sync(() => (timers.running -= 1))
+          )
+        })
+      const withClock = Effect.provideService(Clock.Clock, Object.assign(Object.create(clock), { sleep }))
+      const scope = yield* Scope.fork(yield* Effect.scope)
+      const [timed] = kinds(yield* withClock(Scope.provide(Deadlines.make, scope)))[kind]!
+      const wait = Effect.gen(function* () {
+        const deferred = yield* Deferred.make<string, string>()
+        yield* Effect.forkChild(Deferred.succeed(deferred, "done"))
+        yield* withClock(timed(deferred, Duration.hours(1), () => Effect.void))
+        return new WeakRef(deferred)
+      })
+
+      const ended = yield* Effect.replicateEffect(wait, 50)
+      yield* settle
+      setFlagsFromString("--expose-gc")
+      runInNewContext("gc")()
+      assert.isEmpty(ended.filter((deferred) => deferred.deref()))
+      assert.isAtMost(timers.started, 1)
+      yield* Scope.close(scope, Exit.void)
+      assert.strictEqual(timers.running, 0)
+      yield* wait
+      assert.strictEqual(timers.running, 0)
+    })
+  )
+})
