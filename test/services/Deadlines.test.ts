@@ -14,7 +14,7 @@ const Wait = Schema.Struct({
   starts: upTo(15),
   lasts: Schema.NullOr(upTo(15)),
   endsAfter: Schema.NullOr(upTo(15)),
-  isInterruptedAfter: Schema.NullOr(upTo(30)),
+  isInterruptedAfter: upTo(30),
   ending: Schema.Literals(["succeeds", "fails", "dies"])
 })
 

@@ -24,12 +24,12 @@ const serve = Effect.fnUntraced(function* (challenge: string, isAnswering = () =
   )
   const reply = (dest, body) => transport.send({ src: "n0", dest, body } as never)
   const answer = ({ body, src }) => {
-    const error = errors[body.key]
+    const error = Object.entries(errors).find(([key]) => key === body.key)?.[1]
     const fields = error ? { ...error, type: "error" } : { type: `${body.type}_ok`, payload: payloadOf(body) }
     return reply(src, { ...fields, in_reply_to: body.msg_id })
   }
   yield* Effect.forkScoped(transport.run(answer), { startImmediately: true })
-  return { url: `http://127.0.0.1:${port}`, comeUp: reply("c1", { type: "init_ok" }) }
+  return { url: `http://127.0.0.1:${port}`, comeUp: Effect.suspend(() => reply("c1", { type: "init_ok" })) }
 })
 
 const served = Layer.effect(
