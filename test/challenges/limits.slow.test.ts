@@ -147,17 +147,19 @@ describe.each(strategies)("the owner of a log: $name", ({ forward, layer }) => {
   it.effect("recognises a duplicate after 10,000 other sends, and after 10,001", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer)
-      yield* cluster.ask("n0", forward("once"))
+      yield* cluster.askAs("n1", "n0", forward("once"))
       for (const sends of Array.chunksOf(Array.makeBy(10_000, String), 2_500)) {
         const replies = yield* withTime(
-          Effect.forEach(sends, (msg) => cluster.node("n0").ask(forward(msg)), { concurrency: "unbounded" })
+          Effect.forEach(sends, (msg) => cluster.node("n0").request("n1", "n0", forward(msg)), {
+            concurrency: "unbounded"
+          })
         )
         assert.strictEqual(replies.at(-1)?.type, "forward_send_ok")
         yield* TestClock.adjust("1 second")
       }
-      assert.strictEqual((yield* cluster.ask("n0", forward("once"))).offset, 0)
-      assert.strictEqual((yield* cluster.ask("n0", forward("one more"))).offset, 10_001)
-      assert.strictEqual((yield* cluster.ask("n0", forward("once"))).offset, 0)
+      assert.strictEqual((yield* cluster.askAs("n1", "n0", forward("once"))).offset, 0)
+      assert.strictEqual((yield* cluster.askAs("n1", "n0", forward("one more"))).offset, 10_001)
+      assert.strictEqual((yield* cluster.askAs("n1", "n0", forward("once"))).offset, 0)
     })
   )
 })

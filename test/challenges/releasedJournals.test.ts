@@ -65,7 +65,7 @@ describe("nodes that start with journals of e12a08c5", () => {
     Effect.gen(function* () {
       const cluster = yield* startWith(replicated.layer, "5c-replicated", "log.log", 2)
       const duplicate = { type: "forward_send", key: "a", msg: "n1 1", name: "n1-10codzc8qh-1" }
-      assert.strictEqual((yield* cluster.ask("n0", duplicate)).offset, 1)
+      assert.strictEqual((yield* cluster.askAs("n1", "n0", duplicate)).offset, 1)
     })
   )
 

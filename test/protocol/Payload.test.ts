@@ -4,6 +4,7 @@ import * as OneWay from "../../src/protocol/OneWay.ts"
 import * as Rpc from "../../src/protocol/Rpc.ts"
 import { Node } from "../../src/services/Node.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
+import { RpcServer } from "../../src/protocol/Rpcs.ts"
 
 /** Values that JSON does not have. */
 const fields = {
@@ -42,9 +43,9 @@ const passing = Layer.effectDiscard(
         received = news
       })
     )
-    yield* node.handle(Received, () => Effect.sync(() => received))
-    yield* node.handle(Reflect, Effect.succeed)
-    yield* node.handle(Pass, (request) =>
+    yield* (yield* RpcServer).handle(Received, () => Effect.sync(() => received))
+    yield* (yield* RpcServer).handle(Reflect, Effect.succeed)
+    yield* (yield* RpcServer).handle(Pass, (request) =>
       Effect.andThen(node.send(News, last, request), node.call(Reflect, last, request))
     )
   })

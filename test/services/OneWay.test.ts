@@ -20,7 +20,11 @@ const receiving = <Env>(receiver: OneWay.Receiver<typeof News, Env>) =>
 /** A node with this receiver for news, which also echoes, and its log. */
 const start = Effect.fnUntraced(function* (receiver: OneWay.Receiver<typeof News>, options?: Options) {
   const logs = LogRecorder.make()
-  const node = yield* TestNode.start(Layer.merge(echo, receiving(receiver)), { settings: logs.layer, ...options })
+  const node = yield* TestNode.start(Layer.merge(echo, receiving(receiver)), {
+    nodeIds: ["n1", "n2"],
+    settings: logs.layer,
+    ...options
+  })
   const logged = (level: string) =>
     logs.entries
       .filter((entry) => entry.level === level)
@@ -135,7 +139,7 @@ describe("OneWay", () => {
           Layer.succeed(Name, "mine")
         )
       )
-      yield* node.deliver("n2", "n1", { type: "news", value: 7 })
+      yield* node.deliver("n1", "n1", { type: "news", value: 7 })
       yield* settle
       assert.deepStrictEqual(received, [["mine", 7]])
     })

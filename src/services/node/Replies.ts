@@ -6,7 +6,7 @@ import * as Line from "../../protocol/Line.ts"
 import { type Body, bodyOf, lostField, type Message } from "../../protocol/Message.ts"
 import { encoder, hasNoFields, type Payload } from "../../protocol/Payload.ts"
 import type { AnyRpc } from "../../protocol/Rpc.ts"
-import { Crash, type RpcError, toBody } from "../../protocol/RpcError.ts"
+import { Crash, NotSupported, type RpcError, toBody } from "../../protocol/RpcError.ts"
 import { reportDefect } from "../TestHooks.ts"
 import type { Connection } from "../transport/Connection.ts"
 import * as Writes from "../Writes.ts"
@@ -77,6 +77,18 @@ export const refuse = (transport: Connection, request: Message, error: RpcError)
   return request.body.msg_id === undefined ? logRefusal(request, error.text) : reply(transport, request, type, payload)
 }
 
+/** Refuses a client at a handler for peers. The log of the first refusal says how a program serves clients. */
+export const refuseClient = (transport: Connection, request: Message, isFirst: boolean): Effect.Effect<void> => {
+  const error = new NotSupported({ text: `only the nodes of the cluster may send ${request.body.type}` })
+  const advice =
+    "To serve clients, use the toLayer of a group of calls or Node.serve, and not node.handle or node.receive"
+  const log = Effect.logWarning("Refused a message", `${error.text}. ${advice}`).pipe(fromHandlers(request))
+  if (!isFirst) {
+    return refuse(transport, request, error)
+  }
+  return request.body.msg_id === undefined ? log : Effect.andThen(log, refuse(transport, request, error))
+}
+
 /** Replies with the error that a handler failed with, or with `Crash` if it died or was interrupted. */
 const fail = (transport: Connection, request: Message, cause: Cause.Cause<RpcError>, writes: Writes.Writes) =>
   Result.match(errorIn(cause), {
@@ -130,13 +142,6 @@ export const logFailure = (message: Message, cause: Cause.Cause<RpcError>) =>
 
 const logRefusal = (message: Message, reason: string) =>
   Effect.logWarning("Refused a message", reason, message.body).pipe(fromHandlers(message))
-
-/** Says how a program opens a handler to the client that it has refused. */
-export const logClosed = (message: Message): Effect.Effect<void> =>
-  Effect.logWarning(
-    `Refused ${message.body.type} of a client, because node.handle and node.receive answer only the nodes of the ` +
-      "cluster. To serve clients, use the toLayer of a group of calls, or Node.serve"
-  ).pipe(fromHandlers(message))
 
 /** Warns that the sender of a one-way message expects a reply in vain. */
 export const logUnanswered = (message: Message) =>

@@ -10,12 +10,12 @@ describe.each(strategies)("the owner of a log: $name", ({ forward, layer }) => {
   it.effect("appends a forwarded send once if its copies arrive together, later, or after a restart", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { latency: "5 millis" })
-      const together = ["a", "a", "b"].map((msg) => cluster.node("n0").ask(forward(msg)))
+      const together = ["a", "a", "b"].map((msg) => cluster.node("n0").request("n1", "n0", forward(msg)))
       const replies = yield* withTime(Effect.all(together, { concurrency: "unbounded" }))
-      const later = yield* cluster.ask("n0", forward("a"))
+      const later = yield* cluster.askAs("n1", "n0", forward("a"))
       yield* TestClock.adjust("1 minute")
       yield* cluster.restart("n0")
-      const restarted = yield* cluster.ask("n0", forward("b"))
+      const restarted = yield* cluster.askAs("n1", "n0", forward("b"))
       assert.deepStrictEqual(
         [...replies, later, restarted].map(({ offset }) => offset),
         [0, 0, 1, 0, 1]

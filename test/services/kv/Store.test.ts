@@ -10,6 +10,7 @@ import { TestTransport } from "../../../src/services/transport/TestTransport.ts"
 import { Transport } from "../../../src/services/transport/Transport.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import { increment } from "../../support/services/counters.ts"
+import { RpcServer } from "../../../src/protocol/Rpcs.ts"
 
 const Count = Rpc.make("count", { reply: { count: Schema.Int } })
 
@@ -17,7 +18,7 @@ const Count = Rpc.make("count", { reply: { count: Schema.Int } })
 const counting = Layer.effectDiscard(
   Effect.gen(function* () {
     const counters = (yield* LinKv).collection({ key: Schema.String, value: Schema.Int })
-    yield* (yield* Node).handle(Count, () => Effect.map(counters.update("all", increment), (count) => ({ count })))
+    yield* (yield* RpcServer).handle(Count, () => Effect.map(counters.update("all", increment), (count) => ({ count })))
   })
 )
 

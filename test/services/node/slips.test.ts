@@ -49,7 +49,7 @@ describe.each([...noEffects, ...errorsWithoutCode])("$slip", ({ work }) => {
     Effect.gen(function* () {
       const Note = OneWay.make("note", {})
       const { defect, node } = yield* start(Layer.effectDiscard(Node.use((node) => node.receive(Note, work))))
-      yield* node.deliver("n2", "n1", { type: "note" })
+      yield* node.deliver("n1", "n1", { type: "note" })
       assert.isTrue(Cause.hasDies(yield* defect))
     })
   )

@@ -10,6 +10,7 @@ import type { Sizes } from "../../../src/services/shared/NodeLimits.ts"
 import { atOnce, atRate, charactersOf, withLimits } from "../../support/services/load.ts"
 import * as TestCluster from "../../support/services/TestCluster.ts"
 import * as OneReplica from "../../support/services/replication/OneReplica.ts"
+import { RpcServer } from "../../../src/protocol/Rpcs.ts"
 
 const Add = Rpc.make("add", { request: { value: Schema.String } })
 const Count = Rpc.make("count", { reply: { count: Schema.Int } })
@@ -27,8 +28,8 @@ const layer = Layer.effectDiscard(
   Effect.gen(function* () {
     const node = yield* Node
     const set = yield* Replicated.gossip("set", strings)
-    yield* node.handle(Add, ({ value }) => set.modify(() => [{}, Option.some(value)]))
-    yield* node.handle(Count, () => Effect.map(set.peek, ({ size }) => ({ count: size })))
+    yield* (yield* RpcServer).handle(Add, ({ value }) => set.modify(() => [{}, Option.some(value)]))
+    yield* (yield* RpcServer).handle(Count, () => Effect.map(set.peek, ({ size }) => ({ count: size })))
   })
 )
 

@@ -39,6 +39,8 @@ export interface TestCluster {
   call<R extends AnyRpc>(id: string, rpc: R, request: Request<R>): Effect.Effect<Reply<R>, RpcError>
   /** Like `call`, with any body or its raw JSON text. Returns the body of the reply, which may be an error. */
   ask(id: string, body: TestBody | string): Effect.Effect<Body>
+  /** Like `ask`, but as the peer `src`. The reply does not reach that peer. */
+  askAs(src: string, id: string, body: TestBody): Effect.Effect<Body>
   /** The running incarnation of a node. Its calls do not advance the clock, so use it for concurrent requests. */
   node(id: string): TestNode.TestNode<unknown>
   disk(id: string): TestDisk.TestDisk
@@ -180,6 +182,7 @@ export const start = Effect.fnUntraced(function* (
     stores,
     call: (id, rpc, request) => withTime(Effect.suspend(() => node(id).call(rpc, request))),
     ask: (id, body) => withTime(Effect.suspend(() => node(id).ask(body))),
+    askAs: (src, id, body) => withTime(Effect.suspend(() => node(id).request(src, id, body))),
     node,
     disk: (id) => disks.get(id)!,
     lose,

@@ -5,6 +5,7 @@ import { LwwKv } from "../../../src/services/kv/Kv.ts"
 import { Node } from "../../../src/services/Node.ts"
 import { increment } from "../../../test/support/services/counters.ts"
 import * as Simulation from "../../run/Simulation.ts"
+import { RpcServer } from "../../../src/protocol/Rpcs.ts"
 
 const Creations = Rpc.make("creations", { reply: { values: Schema.Array(Schema.Int) } })
 
@@ -12,7 +13,7 @@ const Creations = Rpc.make("creations", { reply: { values: Schema.Array(Schema.I
 const creator = Layer.effectDiscard(
   Effect.gen(function* () {
     const kv = (yield* LwwKv).collection({ key: Schema.String, value: Schema.Int })
-    yield* (yield* Node).handle(
+    yield* (yield* RpcServer).handle(
       Creations,
       Effect.fnUntraced(function* () {
         const updated = yield* kv.update("updated", increment)

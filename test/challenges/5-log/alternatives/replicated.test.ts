@@ -56,10 +56,10 @@ describe("the owner of a replicated log", () => {
       const forward = { type: "forward_send", key, msg: 1, name: "a send" }
       yield* cluster.cut("n0", "n1")
       yield* cluster.restart("n0")
-      isError(yield* cluster.ask("n0", forward), 11, "just started")
+      isError(yield* cluster.askAs("n1", "n0", forward), 11, "just started")
       yield* cluster.heal
       yield* TestClock.adjust("5 seconds")
-      assert.strictEqual((yield* cluster.ask("n0", forward)).type, "forward_send_ok")
+      assert.strictEqual((yield* cluster.askAs("n1", "n0", forward)).type, "forward_send_ok")
     })
   )
 })

@@ -6,6 +6,7 @@ import { Simulation } from "glomers/workbench"
 import { layer } from "../../../../examples/gossip.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
 import * as VirtualTime from "../../../world/time/VirtualTime.ts"
+import { RpcServer } from "../../../../src/protocol/Rpcs.ts"
 
 export * from "glomers"
 export * from "glomers/protocol"
@@ -40,7 +41,7 @@ export const inNodes = <E>(
     Layer.effectDiscard(
       Effect.gen(function* () {
         const node = yield* Node
-        yield* node.handle(Run, () => example(node).pipe(Effect.orDie, Effect.as({})))
+        yield* (yield* RpcServer).handle(Run, () => example(node).pipe(Effect.orDie, Effect.as({})))
       })
     ),
     { size: 2 },

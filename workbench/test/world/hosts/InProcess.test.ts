@@ -16,6 +16,7 @@ import * as Network from "../../../world/network/Network.ts"
 import type { RunningNode } from "../../../world/hosts/NodeHost.ts"
 import * as Simulation from "../../../run/Simulation.ts"
 import * as VirtualTime from "../../../world/time/VirtualTime.ts"
+import { RpcServer } from "../../../../src/protocol/Rpcs.ts"
 
 const Add = Rpc.make("add", { request: { item: Schema.String }, reply: { items: Schema.Array(Schema.String) } })
 const Late = Rpc.make("late", { request: { millis: Schema.Finite }, reply: { at: Schema.Finite } })
@@ -31,22 +32,22 @@ const remembering: NodeLayer = Layer.effectDiscard(
     const items: Array<string> = []
     const millisSinceStart = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1_000_000)
     yield* Effect.logInfo("a node begins")
-    yield* node.handle(Add, ({ item }) =>
+    yield* (yield* RpcServer).handle(Add, ({ item }) =>
       Effect.sync(() => {
         items.push(item)
         return { items: [...items] }
       })
     )
-    yield* node.handle(Late, ({ millis }) =>
+    yield* (yield* RpcServer).handle(Late, ({ millis }) =>
       Effect.andThen(
         Effect.sleep(millis),
         Effect.map(millisSinceStart, (at) => ({ at }))
       )
     )
-    yield* node.handle(Now, () =>
+    yield* (yield* RpcServer).handle(Now, () =>
       Effect.all({ wallMillis: Clock.currentTimeMillis, monotonicMillis: millisSinceStart })
     )
-    yield* node.handle(Draw, () => Effect.map(Random.next, (number) => ({ number })))
+    yield* (yield* RpcServer).handle(Draw, () => Effect.map(Random.next, (number) => ({ number })))
   })
 )
 
@@ -56,7 +57,7 @@ const storing: NodeLayer = Layer.effectDiscard(
     const node = yield* Node
     const { log, recovered } = yield* (yield* Storage).open("items", Schema.String)
     const items = [...recovered]
-    yield* node.handle(Add, ({ item }) =>
+    yield* (yield* RpcServer).handle(Add, ({ item }) =>
       Effect.suspend(() => {
         log.append(item)
         items.push(item)

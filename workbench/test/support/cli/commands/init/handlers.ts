@@ -37,14 +37,14 @@ const handlers = {
   ts: [
     /.*/s,
     `import { Effect, Schedule, Schema } from "effect"
-    import { Node, Rpc, SeqKv } from ${entry("index")}
+    import { Node, Rpc, RpcServer, SeqKv } from ${entry("index")}
     import { Echo } from ${entry("protocol")}
     const [Ask, Relay, Forward] = ["ask", "relay", "forward"].map((type) => Rpc.make(type, { reply: { value: Schema.Int } }))
     const options = { schedule: Schedule.spaced("1 second").pipe(Schedule.upTo({ times: 1 })) }
     export const layer = Echo.toLayer(Effect.gen(function* () {
       const node = yield* Node
-      yield* node.handle(Relay, () => node.call(Ask, "n2", {}, options))
-      yield* node.handle(Forward, () => node.call(Forward, "n2", {}, options))
+      yield* (yield* RpcServer).handle(Relay, () => node.call(Ask, "n2", {}, options))
+      yield* (yield* RpcServer).handle(Forward, () => node.call(Forward, "n2", {}, options))
       const [action, store] = [process.env.INIT_ACTION, (yield* SeqKv).collection({ key: Schema.Int, value: Schema.Int })]
       if (action === "call") yield* Effect.forEach(Array(50).keys(), (key) => store.write(key, 0), { concurrency: 50 })
       if (action === "print") console.log("stray")
