@@ -5,7 +5,7 @@
  * Here a wait only enters a list. The timer is set for the earliest deadline, and is not cancelled if that wait ends. So
  * the next waits usually need no timer of their own. Once the scope has closed, the timer ends with the last wait.
  */
-import { Clock, type Context, Deferred, Duration, Effect, Fiber, type Scope } from "effect"
+import { Clock, type Context, Deferred, Duration, Effect, Fiber, Function, type Scope } from "effect"
 
 export interface Deadlines {
   /** Waits for a `Deferred`, without a fiber. If that takes `duration`, runs `onLate`, which should complete it. */
@@ -22,13 +22,21 @@ type Late = () => Effect.Effect<unknown>
 
 export const make: Effect.Effect<Deadlines, never, Scope.Scope> = Effect.gen(function* () {
   const context = yield* Effect.context<never>()
-  const shared = makeList(yield* Clock.Clock, context, true)
-  yield* Effect.addFinalizer(() => Effect.sync(shared.close))
+  const ownClock = yield* Clock.Clock
+  // The `TestClock` adds up floats, so a timer that began at a fraction of a millisecond would miss a whole one.
+  const [whole, fractional] = [makeList(ownClock, context, true), makeList(ownClock, context, true)]
+  yield* Effect.addFinalizer(() => Effect.sync(() => [whole, fractional].forEach((list) => list.close())))
 
   /** Enters a deadline, and returns the function that removes it. A fiber with another clock gets its own timer. */
   const enter = (fiber: Fiber.Fiber<unknown, unknown>, duration: Duration.Duration, expire: () => void) => {
+    if (!Duration.isFinite(duration)) {
+      return Function.constVoid
+    }
     const clock = fiber.getRef(Clock.Clock)
-    return (clock === shared.clock ? shared : makeList(clock, fiber.context, false)).add(duration, expire)
+    const at = clock.monotonicTimeNanosUnsafe() + Duration.toNanosUnsafe(duration)
+    const list =
+      clock !== ownClock ? makeList(clock, fiber.context, false) : at % 1_000_000n === 0n ? whole : fractional
+    return list.add({ at, expire })
   }
 
   return {
@@ -72,8 +80,8 @@ export const make: Effect.Effect<Deadlines, never, Scope.Scope> = Effect.gen(fun
 
 /** The deadlines on one clock. */
 interface List {
-  readonly clock: Clock.Clock
-  add(duration: Duration.Duration, expire: () => void): () => void
+  /** Returns the function that removes the deadline. */
+  add(deadline: Deadline): () => void
   close(): void
 }
 
@@ -117,12 +125,7 @@ const makeList = (clock: Clock.Clock, context: Context.Context<never>, keepsTime
   }
 
   return {
-    clock,
-    add: (duration, expire) => {
-      if (!Duration.isFinite(duration)) {
-        return () => {}
-      }
-      const deadline = { at: clock.monotonicTimeNanosUnsafe() + Duration.toNanosUnsafe(duration), expire }
+    add: (deadline) => {
       deadlines.splice(deadlines.findLastIndex(({ at }) => at <= deadline.at) + 1, 0, deadline)
       setTimer()
       return () => void (remove(deadline) && setTimer())

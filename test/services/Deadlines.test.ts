@@ -78,6 +78,25 @@ describe.each(["await", "timeoutOrElse"])("Deadlines.%s", (kind) => {
       }).pipe(Effect.provide(TestClock.layer()))
   )
 
+  it.effect("ends at an exact time of the TestClock, also beside waits with jitter", () =>
+    Effect.gen(function* () {
+      const [timed] = kinds(yield* Deadlines.make)[kind]!
+      const endOf = (millis: number) =>
+        Effect.flatMap(Deferred.make<string, string>(), (never) =>
+          timed(never, Duration.millis(millis), () => Effect.void)
+        ).pipe(Effect.andThen(Clock.currentTimeMillis))
+      const lengths = Array.from({ length: 200 }, (_, step) => [100 * step + 100 / (step + 3), 100 * step + 100])
+      const waits = Effect.forEach(lengths.flat(), endOf, { concurrency: "unbounded" })
+      const fiber = yield* Effect.forkChild(waits, { startImmediately: true })
+      yield* Effect.andThen(settle, TestClock.adjust("1 minute"))
+      const ends = (yield* Fiber.join(fiber)).filter((_, index) => index % 2 === 1)
+      assert.deepStrictEqual(
+        ends,
+        lengths.map(([, whole]) => (kind === "await" ? whole : whole! + 3))
+      )
+    })
+  )
+
   it.live("shares one timer, keeps no memory of a wait that has ended, and no timer beyond its scope", () =>
     Effect.gen(function* () {
       const clock = yield* Clock.Clock
