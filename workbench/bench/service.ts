@@ -1,4 +1,6 @@
 /** `npm run bench -- service`: the requests of real clusters with synced disks, over HTTP, beside those of etcd. */
+import { existsSync } from "node:fs"
+import { join } from "node:path"
 import { Array, Console, Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 import * as Clusters from "./service/Clusters.ts"
@@ -37,8 +39,10 @@ export const service = Command.make(
   flags,
   Effect.fnUntraced(function* ({ beside, rounds, seconds, ...only }) {
     const checkouts = [".", ...Option.toArray(beside)]
+    const hasService = (name: string) => (checkout: string) =>
+      checkout === "." || (name !== "etcd" && existsSync(join(checkout, Clusters.programs[name] ?? "")))
     const subjects = (only.services.length > 0 ? only.services : Clusters.services).flatMap((name) =>
-      (name === "etcd" ? ["."] : checkouts).map((checkout) => ({ name, checkout }))
+      checkouts.filter(hasService(name)).map((checkout) => ({ name, checkout }))
     )
     const chosen = Object.entries(loads).filter(([name]) => only.loads.length === 0 || only.loads.includes(name))
 
@@ -47,6 +51,7 @@ export const service = Command.make(
       const requests = load.concurrency === 1 ? 1_500 : 5_000
       yield* Effect.forEach(clusters, (cluster) => measure(cluster, load, { requests }))
       const round = (order: typeof clusters) => Effect.forEach(order, (cluster) => measure(cluster, load, { seconds }))
+      const terms = clusters.map(({ term }) => term())
       // Every other round runs backwards, so no cluster always follows the same one.
       const speeds = yield* Effect.forEach(Array.range(1, rounds), (number) =>
         number % 2 === 0 ? round(clusters) : Effect.map(round(clusters.toReversed()), Array.reverse)
@@ -56,13 +61,20 @@ export const service = Command.make(
           const values = speeds.flatMap((ofRound) => ofRound[at]![figure] ?? [])
           return values.length === 0 ? "-" : summary(values).median.toFixed(digits)
         }
-        const figures = [median("rate", 0), median("millis", 2), median("messages", 2), median("cpuMicros", 0)]
+        const elections = terms[at] === undefined ? "-" : clusters[at]!.term()! - terms[at]
+        const figures = [
+          median("rate", 0),
+          median("millis", 2),
+          median("messages", 2),
+          median("cpuMicros", 0),
+          elections
+        ]
         yield* Console.log([name, checkout === "." ? subject : `${subject} of ${checkout}`, ...figures].join(" | "))
       }
     })
 
-    yield* Console.log("Load | Service | A second | Median ms | Messages each | CPU µs each")
-    yield* Console.log("--- | --- | --- | --- | --- | ---")
+    yield* Console.log("Load | Service | A second | Median ms | Messages each | CPU µs each | Elections")
+    yield* Console.log("--- | --- | --- | --- | --- | --- | ---")
     for (const group of Object.values(Array.groupBy(chosen, ([, { nodes }]) => String(nodes)))) {
       yield* Effect.forEach(subjects, (subject) => Clusters.start(subject, group[0][1].nodes)).pipe(
         Effect.flatMap((clusters) => Effect.forEach(group, ([name, load]) => report(name, load, clusters))),
@@ -70,4 +82,6 @@ export const service = Command.make(
       )
     }
   })
-).pipe(Command.withDescription("Compare lin-kv and the bridged lock with etcd; the lock needs npm run build:lib"))
+).pipe(
+  Command.withDescription("Compare lin-kv and the bridged examples with etcd; the examples need npm run build:lib")
+)

@@ -5,7 +5,7 @@ import { ChildProcess } from "effect/process"
 import * as NatsServer from "../../testbed/NatsServer.ts"
 import * as Ports from "../../testbed/Ports.ts"
 
-export const services = ["lin-kv", "lock", "etcd"] as const
+export const services = ["lin-kv", "lock", "transfers", "transfers without ids", "etcd"] as const
 
 export interface Subject {
   readonly name: (typeof services)[number]
@@ -19,6 +19,8 @@ export interface Cluster {
   /** The URL of a node that has this role now. Waits for an election. */
   urlOf(role: "leader" | "follower"): Effect.Effect<string>
   request(kind: "write" | "read", key: string, value: string): readonly [path: string, fields: object]
+  /** The term of the latest leader, if it is known. */
+  readonly term: () => number | undefined
   /** The number of messages so far, if they can be counted. */
   readonly messages: Effect.Effect<number | undefined>
 }
@@ -28,6 +30,13 @@ export const start = Effect.fnUntraced(function* (subject: Subject, nodes: numbe
   const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped({ prefix: "glomers-bench-" })
   return subject.name === "etcd" ? yield* etcd(nodes, folder) : yield* glomers(subject, nodes, folder)
 })
+
+/** The programs that run under a bridge. */
+export const programs: { readonly [name: string]: string } = {
+  lock: "examples/raftLockMain.ts",
+  transfers: "examples/transfersMain.ts",
+  "transfers without ids": "workbench/bench/service/transfersWithoutIds.ts"
+}
 
 const glomers = Effect.fnUntraced(function* ({ checkout, name }: Subject, nodes: number, folder: string) {
   const [monitor, ...ports] = yield* Ports.reserve(nodes + 1)
@@ -41,16 +50,8 @@ const glomers = Effect.fnUntraced(function* ({ checkout, name }: Subject, nodes:
       )
       const disk = ["--durability", "synced", "--data-dir", folder]
       const args =
-        name === "lock"
-          ? [
-              "bridge",
-              ...member,
-              "--bin",
-              process.execPath,
-              "--",
-              resolve(checkout, "examples/raftLockMain.ts"),
-              ...disk
-            ]
+        name !== "lin-kv"
+          ? ["bridge", ...member, "--bin", process.execPath, "--", resolve(checkout, programs[name]!), ...disk]
           : ["node", "lin-kv", ...member, ...disk]
       const { pid, stderr } = yield* ChildProcess.make(
         process.execPath,
@@ -66,8 +67,9 @@ const glomers = Effect.fnUntraced(function* ({ checkout, name }: Subject, nodes:
       return pid
     })
   )
+  const termsOfLeaders = () => logs.map((log) => Number([...log.matchAll(/leads in term (\d+)/g)].at(-1)?.[1] ?? 0))
   const leader = Effect.suspend(() => {
-    const terms = logs.map((log) => Number([...log.matchAll(/leads in term (\d+)/g)].at(-1)?.[1] ?? 0))
+    const terms = termsOfLeaders()
     return Math.max(...terms) > 0 && logs.every((log) => log.includes(" is up"))
       ? Effect.succeed(terms.indexOf(Math.max(...terms)))
       : Effect.fail(new Error(`${name} has no leader:\n${logs.join("\n")}`))
@@ -80,8 +82,13 @@ const glomers = Effect.fnUntraced(function* ({ checkout, name }: Subject, nodes:
       if (name === "lock") {
         return kind === "read" ? ["/holder", { lock: key }] : ["/acquire", { lock: key, owner: value, lease_ms: 0 }]
       }
+      if (name !== "lin-kv") {
+        const transfer = { from: key, to: value, amount: 0 }
+        return kind === "read" ? ["/balance", { account: key }] : ["/transfer", { id: crypto.randomUUID(), transfer }]
+      }
       return kind === "read" ? ["/read", { key }] : ["/write", { key, value }]
     },
+    term: () => Math.max(...termsOfLeaders()),
     messages: Effect.orDie(Effect.map(statistics, ({ in_msgs }) => in_msgs))
   } satisfies Cluster
 })
@@ -114,6 +121,7 @@ const etcd = Effect.fnUntraced(function* (nodes: number, folder: string) {
     urlOf: urlOf(ports, leader),
     request: (kind, key, value) =>
       kind === "read" ? ["/v3/kv/range", { key: btoa(key) }] : ["/v3/kv/put", { key: btoa(key), value: btoa(value) }],
+    term: () => undefined,
     messages: Effect.undefined
   } satisfies Cluster
 })
