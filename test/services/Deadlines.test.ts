@@ -42,11 +42,12 @@ const kinds = (deadlines: Deadlines.Deadlines): Record<string, readonly [ours: T
   ]
 })
 
+const after = (steps: number | null, offset: number) => Effect.sleep(100 * (steps ?? Infinity) + offset)
+
 /** Starts a wait, and returns the list that gets its events with their times. */
 const start = Effect.fnUntraced(function* (timed: Timed, wait: typeof Wait.Type) {
   const events: Array<string> = []
   const log = (event: string) => Effect.map(Clock.monotonicTimeNanos, (nanos) => events.push(`${nanos} ${event}`))
-  const after = (steps: number | null, offset: number) => Effect.sleep(100 * (steps ?? Infinity) + offset)
   yield* Effect.gen(function* () {
     const deferred = yield* Deferred.make<string, string>()
     const duration = Duration.millis(100 * (wait.lasts ?? Infinity) + 10)

@@ -27,6 +27,9 @@ const News = OneWay.make("news", { id: Schema.Int })
 const busy = () => new RpcError.TemporarilyUnavailable({ text: "busy", details: { queue: 3 } })
 const busyReply = { type: "error", code: 11, text: "busy", queue: 3 }
 
+const batchOf = (step: (id: number) => Effect.Effect<unknown, RpcError>) =>
+  GroupCommit.bounded({ max: 1, capacity: 1, run: (ids: ReadonlyArray<number>) => Effect.forEach(ids, step) })
+
 /** Every kind of step that a handler can take. `onWrite` learns of each write that takes effect, by its request's id. */
 const stepsOf = Effect.fnUntraced(
   function* (onWrite: (id: number) => void, isBusy: Effect.Effect<boolean>) {
@@ -52,8 +55,6 @@ const stepsOf = Effect.fnUntraced(
       write: (id) => note(Number(id)),
       cas: (id) => note(Number(id))
     }).collection({ key: Schema.Int, value: Schema.Int })
-    const batchOf = (step: (id: number) => Effect.Effect<unknown, RpcError>) =>
-      GroupCommit.bounded({ max: 1, capacity: 1, run: (ids: ReadonlyArray<number>) => Effect.forEach(ids, step) })
     const writeThenRead = (id: number) => Effect.andThen(kv.write(id, 1), raft.get)
     const batches = {
       write: yield* batchOf(raft.submit),

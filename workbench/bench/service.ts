@@ -34,13 +34,14 @@ const flags = {
   seconds: Flag.Finite("seconds").pipe(Flag.withDefault(2), Flag.withDescription("The length of a round"))
 }
 
+const hasService = (name: string) => (checkout: string) =>
+  checkout === "." || (name !== "etcd" && existsSync(join(checkout, Clusters.programs[name] ?? "")))
+
 export const service = Command.make(
   "service",
   flags,
   Effect.fnUntraced(function* ({ beside, rounds, seconds, ...only }) {
     const checkouts = [".", ...Option.toArray(beside)]
-    const hasService = (name: string) => (checkout: string) =>
-      checkout === "." || (name !== "etcd" && existsSync(join(checkout, Clusters.programs[name] ?? "")))
     const subjects = (only.services.length > 0 ? only.services : Clusters.services).flatMap((name) =>
       checkouts.filter(hasService(name)).map((checkout) => ({ name, checkout }))
     )

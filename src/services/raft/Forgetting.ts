@@ -75,7 +75,7 @@ interface Group {
 const including = (all: ReadonlyArray<Group>, index: number, now: number, span: number): ReadonlyArray<Group> => {
   const last = all.at(-1)
   return last !== undefined && now - last.firstAt < span
-    ? all.with(-1, { index, firstAt: last.firstAt, lastAt: now })
+    ? all.with(all.length - 1, { index, firstAt: last.firstAt, lastAt: now })
     : [...all, { index, firstAt: now, lastAt: now }]
 }
 

@@ -54,7 +54,8 @@ export const durably = Effect.fnUntraced(function* (
 ): Effect.fn.Return<(wait: Effect.Effect<void, StorageError>) => Effect.Effect<void, RpcError>, never, Scope.Scope> {
   const [duration, deadlines] = [yield* Policy.WaitTimeout, yield* Deadlines.make]
   const tooLate = () => Effect.fail(new Timeout({ text: `it is not ${level} yet` }))
-  const onError = (error: StorageError) =>
-    error instanceof ClosedLog ? Effect.never : Effect.fail(StorageError.toCrash(error))
   return (wait) => deadlines.timeoutOrElse(Effect.catch(wait, onError), duration, tooLate)
 })
+
+const onError = (error: StorageError): Effect.Effect<never, RpcError> =>
+  error instanceof ClosedLog ? Effect.never : Effect.fail(StorageError.toCrash(error))

@@ -26,7 +26,6 @@ const strings = Replicated.mergeable({
 
 const layer = Layer.effectDiscard(
   Effect.gen(function* () {
-    const node = yield* Node
     const set = yield* Replicated.gossip("set", strings)
     yield* (yield* RpcServer).handle(Add, ({ value }) => set.modify(() => [{}, Option.some(value)]))
     yield* (yield* RpcServer).handle(Count, () => Effect.map(set.peek, ({ size }) => ({ count: size })))

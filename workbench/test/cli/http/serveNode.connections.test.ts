@@ -30,11 +30,12 @@ const serve = Effect.fnUntraced(function* (challenge: string) {
 
 const [start, rest] = ["POST /echo HTTP/1.1\r\n", 'host: locks\r\ncontent-length: 10\r\n\r\n{"echo":1}']
 
+const request = (headers: string) => `POST /other HTTP/1.1\r\nhost: locks\r\n${headers}\r\n\r\n`
+
 describe("a request that offers an upgrade of the protocol", () => {
   it.live.each(["h2c", "websocket"])("to %s is answered, and its connection takes the next request", (protocol) =>
     Effect.gen(function* () {
       const { socket, response } = (yield* serve("1")).open()
-      const request = (headers: string) => `POST /other HTTP/1.1\r\nhost: locks\r\n${headers}\r\n\r\n`
       socket.write(request(`connection: upgrade\r\nupgrade: ${protocol}`))
       socket.once("readable", () => socket.write(request("connection: close")))
       assert.lengthOf((yield* response).match(/HTTP\/1.1 404/g)!, 2)

@@ -11,12 +11,13 @@ import * as Ports from "../../../testbed/Ports.ts"
 import { Bundle } from "../../support/cli/Bundle.ts"
 import * as Process from "../../support/cli/Process.ts"
 
+const sourceOf = (_, entry = "index") => JSON.stringify(resolve(`src/${entry}.ts`))
+
 /** Copies the example into a folder, where it imports the sources in place of the package. */
 const copyExample = (folder: string) => {
   symlinkSync(resolve("node_modules"), `${folder}/node_modules`)
   for (const name of ["transfers.ts", "transfersMain.ts"]) {
     const code = readFileSync(`examples/${name}`, "utf8")
-    const sourceOf = (_, entry = "index") => JSON.stringify(resolve(`src/${entry}.ts`))
     writeFileSync(`${folder}/${name}`, code.replaceAll(/"glomers(?:\/(\w+))?"/g, sourceOf))
   }
   writeFileSync(`${folder}/package.json`, '{ "type": "module" }')

@@ -117,6 +117,8 @@ describe("requests that are repeated at random nodes, under crashes, partitions,
   )
 })
 
+const idOf = (number: number) => String(number).padEnd(1_000)
+
 describe("the id of a command", () => {
   it.live.each([
     [undefined, 120],
@@ -162,7 +164,6 @@ describe("the id of a command", () => {
         { ...withIds, initial: 0, apply: (at) => [{ at }, at + 1], snapshot: (at) => [at], restore: ([at = 0]) => at },
         ({ nodes }) =>
           Effect.gen(function* () {
-            const idOf = (number: number) => String(number).padEnd(1_000)
             let count = 0
             const fill = Effect.suspend(() => Effect.map(atOf(nodes[count % 3]!, idOf(count), 0), () => count++))
             for (const limit of [30, 60]) {
@@ -211,19 +212,19 @@ describe("the id of a command", () => {
   )
 })
 
-describe("a log without ids", () => {
-  const traffic = (first: object) =>
-    run(first, (cluster) =>
-      Effect.gen(function* () {
-        const { nodes } = cluster
-        yield* nodes[2].crash
-        yield* Effect.sleep("3 seconds")
-        yield* Effect.forEach(Array.range(1, 30), (value) => nodes[0].call(Service.add, { value }))
-        yield* Effect.andThen(nodes[2].restart, Effect.sleep("3 seconds"))
-        return JSON.stringify(cluster.journal.map(({ message }) => message.body))
-      })
-    )
+const traffic = (first: object) =>
+  run(first, (cluster) =>
+    Effect.gen(function* () {
+      const { nodes } = cluster
+      yield* nodes[2].crash
+      yield* Effect.sleep("3 seconds")
+      yield* Effect.forEach(Array.range(1, 30), (value) => nodes[0].call(Service.add, { value }))
+      yield* Effect.andThen(nodes[2].restart, Effect.sleep("3 seconds"))
+      return JSON.stringify(cluster.journal.map(({ message }) => message.body))
+    })
+  )
 
+describe("a log without ids", () => {
   it.live("sends the same bytes with a schema of results as without one", () =>
     Effect.map(Effect.all([traffic(fold), traffic(withIds)]), ([before, after]) => {
       assert.match(before, /"elements"/)
@@ -243,6 +244,15 @@ describe("a log without ids", () => {
     )
   )
 })
+
+const watch = (state, pause: number) =>
+  state.changes.pipe(
+    Stream.map(({ length }) => length),
+    Stream.tap(() => Effect.sleep(pause)),
+    Stream.takeUntil((length) => length === 30),
+    Stream.runCollect,
+    Effect.forkChild({ startImmediately: true })
+  )
 
 describe("a replicated state", () => {
   it.live("names the leader and its term, and an index that includes each answered command", () =>
@@ -264,16 +274,8 @@ describe("a replicated state", () => {
   it.live("streams each state to a quick reader, and the newest one to a slow reader, also after a snapshot", () =>
     run(fold, ({ heal, nodes, partition, states }) =>
       Effect.gen(function* () {
-        const watch = (at: number, pause: number) =>
-          states[at]!.changes.pipe(
-            Stream.map(({ length }) => length),
-            Stream.tap(() => Effect.sleep(pause)),
-            Stream.takeUntil((length) => length === 30),
-            Stream.runCollect,
-            Effect.forkChild({ startImmediately: true })
-          )
         yield* Effect.andThen(partition([nodes[2]], nodes.slice(0, 2)), Effect.sleep("3 seconds"))
-        const readers = yield* Effect.all([watch(0, 0), watch(0, 60_000), watch(2, 0)])
+        const readers = yield* Effect.all([watch(states[0], 0), watch(states[0], 60_000), watch(states[2], 0)])
         yield* Effect.forEach(Array.range(1, 30), (value) => nodes[0].call(Service.add, { value }))
         yield* heal
         const [quick, slow, cutOff] = yield* Fiber.joinAll(readers)

@@ -28,7 +28,6 @@ const n0 = NodeId.make("n0")
 /** A node that stores values, replies late on request, and reports its clock and a random number. */
 const remembering: NodeLayer = Layer.effectDiscard(
   Effect.gen(function* () {
-    const node = yield* Node
     const items: Array<string> = []
     const millisSinceStart = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1_000_000)
     yield* Effect.logInfo("a node begins")
@@ -54,7 +53,6 @@ const remembering: NodeLayer = Layer.effectDiscard(
 /** A node that replies once the value is on its disk. */
 const storing: NodeLayer = Layer.effectDiscard(
   Effect.gen(function* () {
-    const node = yield* Node
     const { log, recovered } = yield* (yield* Storage).open("items", Schema.String)
     const items = [...recovered]
     yield* (yield* RpcServer).handle(Add, ({ item }) =>
