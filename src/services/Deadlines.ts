@@ -2,8 +2,8 @@
  * The deadlines of many waits, which share one timer of Effect's `Clock`.
  *
  * `Effect.timeoutOrElse` forks two fibers, starts a timer, and interrupts a fiber, although nearly no wait times out.
- * Here a wait only enters a list. The timer is set for the earliest deadline, and is not cancelled if that wait ends. So
- * the next waits usually need no timer of their own. Once the scope has closed, the timer ends with the last wait.
+ * Here a wait only enters a list. The timer is set for the earliest deadline, and is not cancelled if that wait ends.
+ * So the next waits usually need no timer of their own. Once the scope has closed, the timer ends with the last wait.
  */
 import { Clock, type Context, Deferred, Duration, Effect, Fiber, Function, type Scope } from "effect"
 

@@ -23,8 +23,8 @@ export interface Options {
 }
 
 /**
- * Passes requests to a listener until the scope closes, and returns the URL of the server. Fails with `CannotRun` if the
- * port is taken. The fibers of the listener must belong to a scope that closes after this one.
+ * Passes requests to a listener until the scope closes, and returns the URL of the server. Fails with `CannotRun` if
+ * the port is taken. The fibers of the listener must belong to a scope that closes after this one.
  */
 export const listen = Effect.fnUntraced(function* (
   listener: RequestListener,

@@ -11,7 +11,7 @@ import { version } from "../../plan/Version.ts"
 /** The paths that {@link describeCalls} serves, without their first slash. */
 export const paths: ReadonlyArray<string> = ["", "openapi.json", "favicon.ico"]
 
-/** `/openapi.json`, and a page at `/` that describes the calls and can send them. It loads nothing from other servers. */
+/** `/openapi.json`, and a page at `/` that describes and sends the calls. It loads nothing from other servers. */
 export const describeCalls = (
   title: string,
   description: string,
