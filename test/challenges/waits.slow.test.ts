@@ -72,6 +72,8 @@ describe.each([
         }
         yield* Effect.replicateEffect(TestClock.adjust("1 second"), 5)
         assert.deepStrictEqual([...waiting], [])
+        // Otherwise each replica would wait for its last sync, in real time.
+        cluster.nodeIds.forEach((id) => cluster.disk(id).letSyncs("succeed"))
       })
   )
 })

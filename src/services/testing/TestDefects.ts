@@ -4,7 +4,7 @@ import type { Message } from "../../protocol/Message.ts"
 import type { TestHooks } from "../TestHooks.ts"
 
 export interface TestDefects {
-  readonly hooks: Omit<TestHooks, "beforeCleanUp" | "endOfGrace">
+  readonly hooks: Omit<TestHooks, "beforeCleanUp" | "endOfGrace" | "endOfLastSync">
 
   /**
    * Prints the last defect that a caller got as error 13, but only if the test has failed, since it may expect that

@@ -13,7 +13,19 @@
  * )
  * ```
  */
-import { Cause, Clock, type Context, Effect, Fiber, Latch, Layer, MutableRef, Ref, type Scope } from "effect"
+import {
+  Cause,
+  Clock,
+  type Context,
+  type Duration,
+  Effect,
+  Fiber,
+  Latch,
+  Layer,
+  MutableRef,
+  Ref,
+  type Scope
+} from "effect"
 import { type Body, bodyOf } from "../../protocol/Message.ts"
 import { NodeId } from "../../protocol/NodeId.ts"
 import { encoder } from "../../protocol/Payload.ts"
@@ -29,6 +41,7 @@ import { withLateReplies } from "../node/withLateReplies.ts"
 import { HasFakePeers, IsInTest, TestHooks } from "../TestHooks.ts"
 import { defaultLimits, earlySnapshots, NodeLimits } from "../shared/NodeLimits.ts"
 import * as MemoryDisk from "./MemoryDisk.ts"
+import { lastWriteTimeout } from "../storage/Durability.ts"
 import { Durability, type DurabilityLevel, StorageOfNode } from "../storage/Storage.ts"
 import type { StorageError } from "../storage/StorageError.ts"
 import { make as makeWire, type TestBody, type TestPeers, TestTransport } from "../transport/TestTransport.ts"
@@ -207,6 +220,7 @@ const launch = Effect.fnUntraced(function* <E>(
       Effect.provideService(TestHooks, {
         ...defects.hooks,
         endOfGrace: isOver.await,
+        endOfLastSync: Effect.andThen(isOver.await, () => (hasCrashed() ? Effect.void : inRealTime(lastWriteTimeout))),
         beforeCleanUp: Ref.set(isCleaningUp, true)
       }),
       Effect.provideService(HasFakePeers, true),
@@ -249,6 +263,10 @@ const launch = Effect.fnUntraced(function* <E>(
   return { node, failure }
 })
 
+/** Sleeps although the test's clock is frozen. */
+const inRealTime = (duration: Duration.Input): Effect.Effect<void> =>
+  Effect.provideService(Effect.sleep(duration), Clock.Clock, Clock.Clock.defaultValue())
+
 const layerDisk = (durability: DurabilityLevel, { storage }: MemoryDisk.MemoryDisk): Layer.Layer<never> =>
   Layer.merge(
     Layer.succeed(Durability, durability),
@@ -260,7 +278,7 @@ const layerDisk = (durability: DurabilityLevel, { storage }: MemoryDisk.MemoryDi
  * consists of many short sleeps, which a busy machine stretches as much as it stretches the node's work.
  */
 const stop = (id: string, program: Fiber.Fiber<unknown, unknown>): Effect.Effect<void> =>
-  Effect.replicateEffect(Effect.sleep("20 millis"), 200).pipe(
+  Effect.replicateEffect(inRealTime("20 millis"), 200).pipe(
     Effect.andThen(() =>
       Effect.die(
         new Error(
@@ -269,6 +287,5 @@ const stop = (id: string, program: Fiber.Fiber<unknown, unknown>): Effect.Effect
         )
       )
     ),
-    (timeout) => Effect.raceFirst(Fiber.interrupt(program), timeout),
-    Effect.provideService(Clock.Clock, Clock.Clock.defaultValue())
+    (timeout) => Effect.raceFirst(Fiber.interrupt(program), timeout)
   )

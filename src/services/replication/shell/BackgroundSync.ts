@@ -2,6 +2,7 @@
 import { Effect, Latch, type Scope } from "effect"
 import { lastWriteTimeout } from "../../storage/Durability.ts"
 import type { StorageError } from "../../storage/StorageError.ts"
+import { TestHooks } from "../../TestHooks.ts"
 import { forkLogged } from "../../Timers.ts"
 
 /**
@@ -12,8 +13,8 @@ export const start = Effect.fnUntraced(function* (
   sync: Effect.Effect<void, StorageError>
 ): Effect.fn.Return<Effect.Effect<unknown>, never, Scope.Scope> {
   const isDue = yield* Latch.make()
-  // A simulated crash runs this finalizer too, but its disk interrupts every operation by then.
-  yield* Effect.addFinalizer(() => Effect.exit(Effect.timeoutOption(sync, lastWriteTimeout)))
+  const { endOfLastSync } = yield* TestHooks
+  yield* Effect.addFinalizer(() => Effect.exit(Effect.raceFirst(endOfLastSync, Effect.timeout(sync, lastWriteTimeout))))
   yield* Effect.all([isDue.await, Effect.sleep(delay), isDue.close, Effect.catch(sync, () => isDue.open)]).pipe(
     Effect.forever,
     forkLogged("the sync of a replica")

@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber } from "effect"
+import { Effect, Fiber, Layer } from "effect"
 import { TestClock } from "effect/testing"
 import { layer } from "../../../../src/challenges/3-broadcast/replicated.ts"
+import { Durability, Storage, TestNode } from "../../../../src/index.ts"
 import { Broadcast } from "../../../../src/protocol.ts"
 import * as LogRecorder from "../../../support/services/LogRecorder.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
@@ -82,5 +83,26 @@ describe("a replica without clients", () => {
       yield* TestClock.adjust("1 second")
       assert.deepStrictEqual(yield* stored, [7])
     })
+  )
+})
+
+const startWith = (sync: Effect.Effect<void>) => {
+  const log = { append: () => {}, replace: () => Effect.void, length: 0, sync }
+  const storage = Layer.succeed(Storage, { open: () => Effect.succeed({ log, recovered: [] }) })
+  return TestNode.start(Layer.provide(layer, [storage, Layer.succeed(Durability, "synced")]))
+}
+
+describe("a replica on a test's own storage", () => {
+  it.effect("syncs at the end of the test, and not in a crash", () =>
+    Effect.gen(function* () {
+      let syncs = 0
+      const restarted = Effect.flatMap(startWith(Effect.sync(() => void syncs++)), ({ restart }) => restart)
+      const afterCrash = yield* Effect.scoped(Effect.map(restarted, () => syncs))
+      assert.deepStrictEqual([afterCrash, syncs], [0, 1])
+    })
+  )
+
+  it.effect("lets the test end although its last sync waits for the frozen clock", () =>
+    Effect.map(Effect.isSuccess(Effect.scoped(startWith(Effect.sleep("1 second")))), assert.isTrue)
   )
 })
