@@ -85,6 +85,29 @@ export const lastOwner = Effect.fnUntraced(function* (cluster: ClusterName, node
   return Option.getOrUndefined(yield* owners.read(node))?.value
 })
 
+/** Whether the process with this `owner` runs as a node. If that process is silent, this waits until its lease ends. */
+export const isRunning = Effect.fnUntraced(function* (cluster: ClusterName, node: NodeId, owner: string) {
+  while ((yield* lastOwner(cluster, node)) === owner) {
+    if (yield* Holder.isAnswering(cluster, node)) {
+      return true
+    }
+    if (!(yield* isTaken(cluster, node))) {
+      break
+    }
+    yield* Effect.sleep("250 millis")
+  }
+  return false
+})
+
+/** Keeps the process with this `owner` from renewing its expired lease, so the process ends if it resumes. */
+export const revoke = Effect.fnUntraced(function* (cluster: ClusterName, node: NodeId, owner: string) {
+  const { owners } = yield* makeClaimant(cluster)
+  const last = yield* owners.read(node)
+  if (Option.isSome(last) && last.value.value === owner) {
+    yield* owners.update(node, "revoked", last.value.revision)
+  }
+})
+
 const release = Effect.fnUntraced(function* ({ leases, owner }: Claimant, node: NodeId) {
   const current = yield* leases.read(node)
   if (Option.isSome(current) && current.value.value === owner) {

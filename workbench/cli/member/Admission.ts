@@ -3,76 +3,87 @@
  *
  * Each start adds a random id to the folder's record, and then to the server's. So a folder has all data that the
  * server has heard of if it lists the server's last start, with at least the same progress. That holds wherever the
- * folder is, after a crash between the two writes, and after a restore of the server.
+ * folder is, after a crash between the two writes, and after a restore of the server. `History` decides whether a
+ * folder that the server does not know fits the folders of the other nodes.
  */
-import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import { quoted } from "../../plan/Text.ts"
+import type { Facts } from "./Facts.ts"
+import * as History from "./History.ts"
 import type { NodeRecord } from "./NodeRecord.ts"
-
-export interface Facts {
-  readonly node: NodeId
-  /** The id of the cluster, its number of nodes, and the origin of its data once a node has claimed one. */
-  readonly cluster: { readonly id: string; readonly size: number; readonly origin: string | undefined }
-  /** The server's record of the node. A node that has never opened a journal has none. */
-  readonly recorded: NodeRecord | undefined
-  readonly folder: Folder
-  /** Whether another node runs whose record has writes. */
-  readonly isPeerUp: boolean
-}
-
-export interface Folder {
-  readonly path: string
-  /** Whether the operator has marked the folder as `replaced`. */
-  readonly isMarked: boolean
-  /** The folder's record, whose last start has the present progress. A folder without journals has none. */
-  readonly record: NodeRecord | undefined
-  readonly journals: (Pick<NodeRecord, "hasWrites" | "kind"> & { readonly progress: number }) | undefined
-}
+import type { Origins } from "./Origins.ts"
 
 export type Admission = Start | { readonly _tag: "Wait" | "Refuse"; readonly text: string }
 
-export interface Start extends Pick<NodeRecord, "origin" | "starts"> {
+export interface Start extends Pick<NodeRecord, "counts" | "starts">, History.Joined {
   readonly _tag: "Start"
   /** Whether the server knows this folder, or the folder of which it is a whole copy. */
   readonly isKnown: boolean
+  /** Whether the folder's history takes the place of an unused one. */
+  readonly displaces: boolean
   readonly warning: string | undefined
 }
 
-export const admit = (facts: Facts): Admission => {
-  const { cluster, folder, isPeerUp, recorded } = facts
+export const admit = (given: Facts): Admission => {
+  const facts = ofPresentHistory(given)
+  const { cluster, folder, history, isPeerUp, node, peers, recorded } = facts
   const own = folder.record?.starts ?? []
   const last = recorded?.starts.at(-1)
   const isKnown = own.some(({ id, progress }) => id === last?.id && progress >= last.progress)
+  const isOf = (some: Origins) => History.includes(some, { origins: History.originsOf(folder) })
+  // A restored server also knows a folder that has joined another history since the backup.
+  const isOurs = isKnown && (folder.record!.cluster === cluster.id || isOf(history!))
+  const joined = isOurs ? History.keep(history!, facts) : History.join(history, facts)
+  if (joined === undefined && isUnused(facts) && !facts.isAnyRunning) {
+    return { ...(admit({ ...facts, history: undefined, recorded: undefined, peers: [] }) as Start), displaces: true }
+  }
   const lost = isKnown ? undefined : recorded
   if (lost !== undefined && !folder.isMarked) {
     if (lost.kind !== "replica" || cluster.size === 1) {
-      return { _tag: "Refuse", text: `${lacking(facts, lost)}. Acknowledged writes would be lost: ${waysOn(facts)}` }
+      const text = `${lacking(facts, lost)}. Acknowledged writes would be lost: ${waysOn(facts)}`
+      return { _tag: "Refuse", text: lost.kind === "raft" ? `${text}. To restore all nodes, ${restoring}` : text }
     }
     if (lost.hasWrites && !isPeerUp) {
       const text = `${lacking(facts, lost)}, and no peer with data is running. Start such a peer, or ${waysOn(facts)}`
       return { _tag: "Wait", text }
     }
   }
-  // Two logs of Raft from different origins can agree in index and term, and still differ in their commands.
-  const origin = originOf(facts, isKnown)
-  if (cluster.size > 1 && cluster.origin !== undefined && origin !== cluster.origin) {
-    return { _tag: "Refuse", text: ofOtherOrigin(facts) }
+  // A single node has no peer whose history could differ.
+  const accepted = joined ?? (cluster.size === 1 ? History.join(undefined, facts) : undefined)
+  if (accepted === undefined) {
+    return { _tag: "Refuse", text: ofOtherHistory(facts) }
   }
   // A folder that replaces another one takes over its starts, since a backup of the server may name any of them.
   const all = mergeStarts([...own, ...(lost?.starts ?? [])])
   // However many starts crash before they reach the server, the folder keeps the server's last start.
   const starts = all.filter(({ id }, at) => id === last?.id || all.length - at < maxStarts)
-  return { _tag: "Start", isKnown, origin, starts, warning: isKnown ? undefined : warningOf(facts) }
+  const known = History.mergeCounts(
+    [isOf(accepted.history) ? folder.record : undefined, recorded, ...peers].map((record) => record?.counts ?? {})
+  )
+  const counts = { ...known, [node]: (known[node] ?? 0) + 1 }
+  const warning = isKnown ? undefined : warningOf(facts, accepted)
+  return { _tag: "Start", ...accepted, counts, displaces: false, isKnown, starts, warning }
 }
 
 /** The number of starts that a record keeps. A backup of the server that is older no longer recognises the folder. */
 export const maxStarts = 1000
 
-/** Only the data of Raft brings its origin along. An empty folder begins here, unless it replaces a disk. */
-const originOf = ({ cluster, folder: { isMarked, journals, record } }: Facts, isKnown: boolean): string | null =>
-  journals?.kind === "raft"
-    ? (record?.origin ?? cluster.origin ?? (journals.hasWrites && !isKnown ? null : cluster.id))
-    : ((isKnown || isMarked ? cluster.origin : undefined) ?? cluster.id)
+/** Leaves out the records of a displaced history. In a cluster of an earlier release, only the records show a history. */
+const ofPresentHistory = (facts: Facts): Facts => {
+  const { cluster, peers, recorded } = facts
+  const hasBegun = recorded !== undefined || peers.length > 0
+  const history = facts.history ?? (hasBegun ? { origins: [cluster.id], members: {} } : undefined)
+  const counts = (record: NodeRecord) => record.hasWrites || History.includes(history!, record)
+  return {
+    ...facts,
+    history,
+    peers: peers.filter(counts),
+    recorded: recorded && counts(recorded) ? recorded : undefined
+  }
+}
+
+/** Whether the cluster has begun empty, and no node has reported a write. */
+const isUnused = ({ cluster, history, peers, recorded }: Facts): boolean =>
+  history!.origins.includes(cluster.id) && ![recorded, ...peers].some((record) => record?.hasWrites)
 
 const mergeStarts = (starts: NodeRecord["starts"]): NodeRecord["starts"] =>
   Array.from(
@@ -91,25 +102,33 @@ const marking = ({ folder }: Facts): string =>
 
 const waysOn = (facts: Facts): string => `${wayBack(facts)}. If that data is gone for good, ${marking(facts)}`
 
-const ofOtherOrigin = (facts: Facts): string => {
-  const { journals, path } = facts.folder
-  const [cause, step] =
-    journals?.kind === "raft"
-      ? [`the data in ${path} began in another cluster than that of the other nodes`, "move its folder away, "]
-      : [`${path} is empty, and the other nodes have brought their data from an earlier cluster`, ""]
-  return (
-    `${cause}. If a node began empty by mistake, follow "Backing up and restoring" in docs/raft.md. ` +
-    `To give ${facts.node} the data of the others, ${step}${marking(facts)}`
-  )
+const restoring = 'follow "Backing up and restoring" in docs/raft.md'
+
+const ofOtherHistory = (facts: Facts): string => {
+  const { cluster, folder, history, node } = facts
+  const { path, raft } = folder
+  const cause = !raft?.hasCommands
+    ? `${path} ${raft ? "has no command" : "is empty"}, and the other nodes have brought their data from an earlier cluster`
+    : history!.origins.includes(cluster.id)
+      ? `the data in ${path} began in another cluster than that of the other nodes`
+      : `the data in ${path} does not fit that of the other nodes: they need either their own last folders of one cluster, or copies of one backup`
+  const wayOn = isUnused(facts)
+    ? `No node has reported a write, so if the others began empty by mistake, stop them, and start ${node} first. Otherwise`
+    : "If a node began empty by mistake, or a restore has missed a node,"
+  const step = raft?.hasCommands ? "move its folder away, " : ""
+  return `${cause}. ${wayOn} ${restoring}. To give ${node} the data of the others, ${step}${marking(facts)}`
 }
 
 /** The warning for a node that starts in a folder which the server does not know. */
-const warningOf = (facts: Facts): string | undefined => {
+const warningOf = (facts: Facts, { isEmptied }: History.Joined): string | undefined => {
   const { cluster, folder, node, recorded } = facts
   if (recorded !== undefined) {
     const advice = folder.journals ? "If that folder was a mistake, stay with this one. Otherwise" : "To restore them,"
     const loss = `${node} starts without the data that it had in ${recorded.place}: writes that only ${node} had stored are missing`
     return folder.isMarked ? loss : `${loss}. ${advice} ${wayBack(facts)}`
+  }
+  if (isEmptied) {
+    return `${folder.path} has a log of Raft without a command from an earlier start: ${node} begins with an empty log`
   }
   return folder.record === undefined || folder.record.cluster === cluster.id
     ? undefined

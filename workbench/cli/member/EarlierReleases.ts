@@ -1,4 +1,4 @@
-/** Reads the side files, the keys on the server and the journals that releases before 0.13.0 stored for a node. */
+/** Reads the side files, the keys on the server and the journals that earlier releases stored for a node. */
 import { Effect, type FileSystem, Option, type PlatformError, Schema } from "effect"
 import * as Os from "node:os"
 import { dirname, resolve } from "node:path"
@@ -21,8 +21,16 @@ export const recordOnServer = Effect.fnUntraced(function* (cluster: NatsCluster.
   const starts = [{ id: startOf(id, node), progress: 0 }]
   const kind = isReplica === "true" ? "replica" : "local"
   const record: NodeRecord | undefined =
-    place === undefined ? undefined : { cluster: id, servers: [], origin: null, place, kind, hasWrites: true, starts }
+    place === undefined ? undefined : { ...unrecorded, cluster: id, origins: [id], place, kind, starts }
   return { id, record, count: Number(count) || 0, hasKind: isReplica !== undefined }
+})
+
+/** The history of a cluster of 0.13.0, which stored only one origin. */
+export const historyOnServer = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName) {
+  const keys = yield* Bucket.open(NatsCluster.bucket(cluster, "record"), Schema.String)
+  return Option.getOrUndefined(
+    Option.map(yield* keys.read("origin"), ({ value }) => ({ origins: [value], members: {} }))
+  )
 })
 
 /** The record of a node's folder. It lists the server's start if the side files show that the node last ran there. */
@@ -46,11 +54,15 @@ export const recordOfFolder = Effect.fnUntraced(function* (
   if (record !== undefined && (hasLogs ? isAhead || isInPlace : !hasKind && named === record.place)) {
     return record
   }
-  const isOfOther = hasLogs && created !== undefined && created !== (yield* NatsCluster.createdAt(cluster))
-  return isOfOther ? ({ ...ofOtherCluster, cluster: created } satisfies NodeRecord) : undefined
+  if (!hasLogs || created === undefined) {
+    return undefined
+  }
+  // 0.12.0 names the folder's last cluster by its id too, and 0.11.0 only by the time of its creation.
+  const origins = created === (yield* NatsCluster.createdAt(cluster)) ? [id] : [created, countedFor ?? created]
+  return { ...unrecorded, cluster: origins[0]!, origins, place: "", kind: "local", starts: [] } satisfies NodeRecord
 })
 
-const ofOtherCluster = { servers: [], origin: null, place: "", kind: "local", hasWrites: true, starts: [] } as const
+const unrecorded = { servers: [], node: null, counts: {}, hasWrites: true } as const
 
 /** The machine and the directory of a node's folder. */
 export const placeOf = (folder: string): string => `${Os.hostname()}:${resolve(dirname(folder))}`

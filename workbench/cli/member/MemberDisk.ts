@@ -96,7 +96,7 @@ export const ofBuiltIn = Effect.fnUntraced(function* (membership: Membership, op
       const folder = yield* DataFolder.pathOf(directory, lease.node)
       // A paused predecessor ends once it resumes, but a node of another cluster would keep the folder.
       yield* (yield* guard.isOurs(lease.node)) ? DataFolder.lockOnceFree(lease.node, folder) : lock(folder)
-      return yield* guard.prepare(lease)
+      return yield* guard.prepare(lease, true)
     }),
     storage: DataDirectory.layer(directory, Storage.layer),
     /** Logs a folder that the user has not named. */

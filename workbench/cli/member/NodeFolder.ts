@@ -5,7 +5,7 @@ import { replaceFile } from "../../../src/services/storage/FileWrites.ts"
 import { namesIn, textOf } from "../../data/FoundFiles.ts"
 import * as JournalList from "../../../src/services/storage/JournalList.ts"
 import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
-import type { Folder } from "./Admission.ts"
+import type { Folder } from "./Facts.ts"
 import * as EarlierReleases from "./EarlierReleases.ts"
 import { Kind, type NodeRecord, Stored } from "./NodeRecord.ts"
 
@@ -15,22 +15,40 @@ export const read = Effect.fnUntraced(function* (
 ): Effect.fn.Return<Folder & { readonly hasLogs: boolean }, { readonly message: string }, FileSystem.FileSystem> {
   const names = yield* namesIn(path)
   const logs = names.filter((name) => name.endsWith(".log"))
-  const folder = { path, isMarked: names.includes("replaced"), hasLogs: logs.length > 0 }
+  const folder = { path, isMarked: names.includes("replaced"), hasList: false, hasLogs: logs.length > 0 }
   if (!folder.hasLogs) {
-    return { ...folder, record: undefined, journals: undefined }
+    return { ...folder, record: undefined, journals: undefined, raft: undefined }
   }
   const list = Option.getOrUndefined(yield* JournalList.read(path))
   const all = (yield* Effect.forEach(logs, (log) => {
     const { hasWrites = false, kind = "unknown" } = list?.journals.find(({ name }) => `${name}.log` === log) ?? {}
-    return kind === "unknown"
-      ? EarlierReleases.inspect(`${path}/${log}`)
-      : Effect.succeedSome({ kind: kind === "log" ? "local" : kind, hasWrites })
+    const found: ReturnType<typeof EarlierReleases.inspect> =
+      kind === "unknown"
+        ? EarlierReleases.inspect(`${path}/${log}`)
+        : Effect.succeedSome({ kind: kind === "log" ? "local" : kind, hasWrites })
+    return Effect.map(
+      found,
+      Option.map((journal) => ({ ...journal, log }))
+    )
   })).flatMap(Option.toArray)
+  const ofRaft = all.filter((journal) => journal.kind === "raft")
+  // A log without a command may be deleted, so the list is not trusted: it may be older than the log.
+  const hasNoCommand = (log: string) =>
+    Effect.map(
+      EarlierReleases.inspect(`${path}/${log}`),
+      Option.exists(({ hasWrites }) => !hasWrites)
+    )
+  const unused = yield* Effect.filter(ofRaft, ({ hasWrites, log }) =>
+    hasWrites ? Effect.succeed(false) : hasNoCommand(log)
+  )
   const kind = Kind.literals.find((each) => all.some((journal) => journal.kind === each))
   const progress = list?.progress ?? 0
   const record = yield* readRecord(path)
   return {
     ...folder,
+    hasList: list !== undefined,
+    raft:
+      kind === "raft" ? { logs: ofRaft.map(({ log }) => log), hasCommands: unused.length < ofRaft.length } : undefined,
     // An operator may have removed a damaged list. The record then has the last progress that was reported.
     record:
       record && list

@@ -1,8 +1,11 @@
 import { readFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
+import { Schema } from "effect"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
-import { admit, type Facts, maxStarts, type Start } from "../../../cli/member/Admission.ts"
-import type { NodeRecord } from "../../../cli/member/NodeRecord.ts"
+import { admit, maxStarts, type Start } from "../../../cli/member/Admission.ts"
+import type { Facts } from "../../../cli/member/Facts.ts"
+import { type NodeRecord, Stored } from "../../../cli/member/NodeRecord.ts"
+import { broken, searchRestores } from "../../support/cli/member/restores.ts"
 import { type Design, design, search } from "../../support/cli/member/slips.ts"
 
 const raft = { kind: "raft", size: 3 } as const
@@ -17,7 +20,7 @@ const sentences: Record<string, string> = {
   "a lost server": "The server has lost its store",
   "a replica refills": "A replica refills from a peer",
   "a restored server knows other data": "a restored server remembers another folder",
-  "another origin": "Raft never mixes two origins"
+  "another origin": "Raft never joins two histories"
 }
 
 const withFacts = (change: (facts: Facts) => Partial<Facts>): Partial<Design> => ({
@@ -56,12 +59,7 @@ describe("every sequence of six slips", () => {
     ],
     ["counts only starts", raft, losing, withStarts(({ id }) => ({ id, progress: 0 }))],
     ["lets a replica start without a peer", replica, losing, withFacts(() => ({ isPeerUp: true }))],
-    [
-      "ignores origins",
-      raft,
-      "Raft mixes two origins",
-      withFacts(({ cluster }) => ({ cluster: { ...cluster, origin: undefined } }))
-    ],
+    ["ignores origins", raft, "Raft mixes two origins", withFacts(() => ({ history: undefined }))],
     [
       "knows a folder only on its host",
       single,
@@ -76,22 +74,59 @@ describe("every sequence of six slips", () => {
   })
 })
 
-const record = (starts: NodeRecord["starts"], origin: string | null = "c"): NodeRecord => ({
+describe("every assignment of folders to three nodes of Raft in a new cluster, in every order", () => {
+  it("joins no two histories, and locks no right folder out", () => {
+    assert.deepStrictEqual([...searchRestores(admit)], [])
+  })
+
+  const withRecord = (change: Partial<NodeRecord>) =>
+    withFacts(({ folder }) => ({ folder: { ...folder, record: folder.record && { ...folder.record, ...change } } }))
+
+  it.each([
+    [
+      "keeps a log without a command",
+      broken.joins,
+      { admit: (facts: Facts) => ({ ...admit(facts), isEmptied: false }) }
+    ],
+    ["displaces running nodes", broken.joins, withFacts(() => ({ isAnyRunning: false }))],
+    ["displaces nodes with commands", broken.joins, withFacts(() => ({ peers: [] }))],
+    ["never displaces an unused history", broken.locksOut, withFacts(() => ({ isAnyRunning: true }))],
+    ["ignores the starts that peers know of", broken.misses, withRecord({ counts: {} })],
+    ["ignores the node of a folder", broken.misses, withRecord({ node: null })]
+  ] as const)("fails a design that %s", (_, violation, mistake) => {
+    assert.isTrue(searchRestores(mistake.admit!, violation).has(violation))
+  })
+})
+
+const record = (starts: NodeRecord["starts"]): NodeRecord => ({
   cluster: "c",
   servers: [],
   place: "here",
   kind: "raft",
   hasWrites: true,
-  origin,
+  node: "n0",
+  origins: ["c"],
+  counts: {},
   starts
 })
-const admitted = (own: NodeRecord, recorded: NodeRecord | undefined, origin: string | undefined) =>
+const admitted = (own: NodeRecord, recorded: NodeRecord) =>
   admit({
     node: NodeId.make("n0"),
-    cluster: { id: "c", size: 3, origin },
+    owner: undefined,
+    cluster: { id: "c", size: 3 },
+    history: undefined,
     recorded,
+    peers: [],
     isPeerUp: false,
-    folder: { path: "n0", isMarked: false, record: own, journals: { kind: "raft", hasWrites: true, progress: 0 } }
+    isAnyRunning: false,
+    folder: {
+      path: "n0",
+      isMarked: false,
+      hasList: true,
+      record: own,
+      journals: { kind: "raft", hasWrites: true, progress: 0 },
+      raft: { logs: ["raft.log"], hasCommands: true }
+    }
   }) as Start
 
 describe("a folder's record", () => {
@@ -99,7 +134,7 @@ describe("a folder's record", () => {
     const recorded = record([{ id: "first", progress: 0 }])
     let own = recorded
     for (let count = 0; count < maxStarts + 10; count++) {
-      const { isKnown, starts } = admitted(own, recorded, "c")
+      const { isKnown, starts } = admitted(own, recorded)
       assert.isTrue(isKnown)
       own = record([...starts, { id: String(count), progress: 0 }])
     }
@@ -107,12 +142,14 @@ describe("a folder's record", () => {
   })
 
   it.each([
-    { origin: undefined, isKnown: false, taken: null },
-    { origin: undefined, isKnown: true, taken: "c" },
-    { origin: "c", isKnown: false, taken: "c" },
-    { origin: "other", isKnown: false, taken: "other" }
-  ])("of unknown origin fits a cluster of the origin $origin, and takes $taken", ({ isKnown, origin, taken }) => {
-    const own = record([{ id: "old", progress: 0 }], null)
-    assert.deepInclude(admitted(own, isKnown ? own : undefined, origin), { _tag: "Start", origin: taken })
+    { origin: "first", origins: ["first"] },
+    { origin: null, origins: ["c"] }
+  ])("of version 1 with the origin $origin is read, and is written in version 2", ({ origin, origins }) => {
+    const starts = [{ id: "old", progress: 3 }]
+    const format = { name: "node", version: 1, since: "0.13.0" }
+    const old = { format, cluster: "c", servers: [], origin, place: "here", kind: "raft", hasWrites: true, starts }
+    const read = Schema.decodeUnknownSync(Stored)(old)
+    assert.deepStrictEqual(read, { ...record(starts), node: null, origins })
+    assert.nestedInclude(Schema.encodeSync(Stored)(read), { "format.version": 2 })
   })
 })

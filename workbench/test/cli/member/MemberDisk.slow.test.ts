@@ -205,7 +205,7 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
     })
   )
 
-  it.live("of Raft is backed up, replaced and restored as the manual says, and never mixes two origins", () =>
+  it.live("of Raft is backed up, replaced and restored as the manual says, and never joins two histories", () =>
     onServer(function* () {
       const [{ call, remove, run, start }, root] = [yield* machine(), yield* temporaryDirectory]
       const line = (id: string) => `node lin-kv --nodes 3 --node ${id} --data-dir ${root}/data`
@@ -224,7 +224,7 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
 
       yield* nodes.n2.stop
       restore("n2")
-      assert.include((yield* run(line("n2"))).stderr, "lacks the data")
+      assert.match((yield* run(line("n2"))).stderr, /lacks the data.*Backing up and restoring/)
       yield* Effect.andThen(write("n0", 79), write("n1", 80))
       replace("n2")
       nodes.n2 = yield* up("n2")
@@ -232,6 +232,7 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
 
       yield* Effect.forEach(Object.values(nodes), ({ stop }) => stop)
       yield* remove
+      cpSync(`${root}/data/n1`, `${root}/missed/n1`, { recursive: true })
       // The other nodes begin empty by mistake.
       ;["n0", "n1"].forEach(empty)
       restore("n2")
@@ -239,16 +240,40 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
       const before = everything(`${root}/data/n2`)
       assert.include((yield* run(line("n2"))).stderr, "began in another cluster")
       assert.deepStrictEqual(everything(`${root}/data/n2`), before)
-      yield* Effect.andThen(fresh.stop, remove)
+      yield* fresh.stop
 
       ;["n0", "n2"].forEach(restore)
-      yield* Effect.forEach(["n2", "n0"], up)
+      yield* up("n2")
+      const missed = yield* run(line("n1").replace("/data", "/missed"))
+      assert.match(missed.stderr, /does not fit that of the other nodes.*Backing up and restoring/)
+      yield* up("n0")
       assert.include((yield* run(line("n1"))).stderr, "have brought their data from an earlier cluster")
       replace("n1")
       yield* up("n1")
       for (const id of ["n0", "n1", "n2"]) {
         assert.include(yield* read(id), "77")
       }
+    })
+  )
+
+  it.live("of Raft counts an unused folder as empty, and ends a paused node whose history is displaced", () =>
+    onServer(function* () {
+      const [{ call, remove, start }, root] = [yield* machine(), yield* temporaryDirectory]
+      const up = (id: string, name: string) =>
+        start(`node lin-kv --nodes 2 --node ${id} --data-dir ${root}/${name}`, id)
+      yield* Effect.andThen((yield* up("n0", "data")).stop, remove)
+      const nodes = [yield* up("n0", "data"), yield* up("n1", "data")]
+      yield* call(lin.write)
+      assert.include((yield* nodes[0].stop).stderr, "n0 begins with an empty log")
+      yield* Effect.andThen(nodes[1].stop, remove)
+
+      const mistyped = yield* up("n1", "dtaa")
+      yield* mistyped.signal("SIGSTOP")
+      yield* up("n0", "data")
+      yield* mistyped.signal("SIGCONT")
+      assert.include((yield* mistyped.ending).stderr, "another process is n1")
+      yield* up("n1", "data")
+      assert.include(yield* call(lin.read), "77")
     })
   )
 

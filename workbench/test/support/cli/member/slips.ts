@@ -1,9 +1,11 @@
 /**
  * Tries every sequence of an operator's slips on a model of one node, its folders and its server. The model takes the
  * steps of `FolderGuard`, and also tracks what each folder really holds, which `Admission` cannot see.
+ * `restores.ts` has the slips that need the folders of several nodes.
  */
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
 import * as Admission from "../../../../cli/member/Admission.ts"
+import type { Origins } from "../../../../cli/member/Origins.ts"
 import type { NodeRecord } from "../../../../cli/member/NodeRecord.ts"
 
 export interface Subject {
@@ -27,16 +29,18 @@ interface Folder {
   readonly hasJournal?: boolean
   /** What it really holds: "w" and a number for a write, "s" and a number for a start, in which Raft may vote. */
   readonly data: ReadonlyArray<string>
-  readonly began?: string
+  readonly began?: string | undefined
 }
 
 interface Server {
   readonly id: string
-  readonly origin?: string
+  readonly history?: Origins
   readonly record?: NodeRecord
   /** What the folder held when the node last reported to this server, and the origin of the peers' data. */
   readonly heard: ReadonlyArray<string>
-  readonly began?: string
+  readonly began?: string | undefined
+  /** Whether a peer has started. It then keeps running. */
+  readonly hasPeer?: boolean
 }
 
 interface State {
@@ -70,13 +74,19 @@ export const search = ({ kind, size }: Subject, depth: number, { admit, steps }:
     const progress = writesOf(data).length
     return admit({
       node: NodeId.make("n0"),
-      cluster: { id: server.id, size, origin: server.origin },
+      owner: undefined,
+      cluster: { id: server.id, size },
+      history: server.history,
       recorded: server.record,
+      peers: [],
       isPeerUp,
+      isAnyRunning: server.hasPeer === true,
       folder: {
         path: "data/n0",
         isMarked,
-        record: record && withProgress(record, progress),
+        hasList: hasJournal === true,
+        raft: hasJournal && kind === "raft" ? { logs: ["raft.log"], hasCommands: progress > 0 } : undefined,
+        record: hasJournal ? record && withProgress(record, progress) : undefined,
         journals: hasJournal ? { kind, progress, hasWrites: progress > 0 } : undefined
       }
     })
@@ -107,20 +117,34 @@ export const search = ({ kind, size }: Subject, depth: number, { admit, steps }:
     }
     const id = `s${before.counter}`
     const progress = writesOf(before.folder.data).length
-    const { origin } = admitted
+    const { counts, displaces, history, isEmptied } = admitted
     const starts = [...admitted.starts, { id, progress }]
     const common = { cluster: before.server.id, servers: [], place: before.place }
-    const record: NodeRecord = { ...common, origin, kind, hasWrites: progress > 0, starts }
+    const record: NodeRecord = {
+      ...common,
+      node: "n0",
+      origins: history.origins,
+      counts,
+      kind,
+      hasWrites: progress > 0,
+      starts
+    }
+    // A node that has emptied its log gets no entry until a majority has begun a new history.
+    const isOpen = history.origins.length > 1 && history.origins.includes(before.server.id)
     const take = (state: State, step: Step): State => {
       const { folder, server } = state
-      const began = folder.began ?? server.origin ?? server.id
+      const began = folder.began ?? server.began ?? server.id
       switch (step) {
         case "origin":
-          return origin === null ? state : { ...state, server: { origin, ...server } }
+          return {
+            ...state,
+            server: { ...server, history, ...(displaces && { began: undefined }) },
+            folder: isEmptied ? { ...folder, began: undefined } : folder
+          }
         case "journal":
           return { ...state, folder: { ...folder, hasJournal: true } }
         case "folder":
-          return { ...state, folder: { ...folder, record, began } }
+          return { ...state, folder: { ...folder, record, began: isOpen ? undefined : began } }
         case "mark":
           return { ...state, folder: { ...folder, isMarked: false } }
         case "server": {
@@ -129,7 +153,10 @@ export const search = ({ kind, size }: Subject, depth: number, { admit, steps }:
             note(findings.violations, "Raft mixes two origins")
           }
           const data = [...folder.data, id]
-          const reported = { server: { began, ...server, record, heard: data }, acknowledged: writesOf(data) }
+          const reported = {
+            server: { ...server, began: server.began ?? began, record, heard: data },
+            acknowledged: writesOf(data)
+          }
           return { ...state, ...reported, newest: undefined, folder: { ...folder, data } }
         }
       }
@@ -140,14 +167,18 @@ export const search = ({ kind, size }: Subject, depth: number, { admit, steps }:
   /** A report has two steps, the folder's record and the server's. A node that takes fewer has crashed. */
   const write = (state: State, count: number): State => {
     const data = [...state.folder.data, `w${state.counter}`]
-    const record = { ...withProgress(state.folder.record!, writesOf(data).length), hasWrites: true }
+    const { history, id } = state.server
+    const began = state.folder.began ?? state.server.began ?? id
+    const origins = history!.origins.includes(id) ? [id] : history!.origins
+    const server = { ...state.server, history: { ...history!, origins } }
+    const record = { ...withProgress(state.folder.record!, writesOf(data).length), hasWrites: true, origins }
     return {
       ...state,
       isUp: count === 2,
       counter: state.counter + 1,
       acknowledged: writesOf(data),
-      folder: { ...state.folder, data, ...(count > 0 && { record }) },
-      server: count === 2 ? { ...state.server, record, heard: data } : state.server
+      folder: { ...state.folder, began, data, ...(count > 0 && { record }) },
+      server: count === 2 ? { ...server, record, heard: data } : server
     }
   }
 
@@ -177,8 +208,9 @@ export const search = ({ kind, size }: Subject, depth: number, { admit, steps }:
     yield ["the mark", { ...stopped, folder: { ...folder, isMarked: true } }]
     if (kind === "replica") {
       yield ["a peer starts or stops", { ...state, isPeerUp: !state.isPeerUp }]
-    } else if (size > 1 && server.origin === undefined) {
-      yield ["an empty peer starts", { ...state, server: { ...server, origin: server.id, began: server.id } }]
+    } else if (size > 1 && server.history === undefined) {
+      const history = { origins: [server.id], members: { n1: { owner: "peer", brought: null } } }
+      yield ["an empty peer starts", { ...state, server: { ...server, history, began: server.id, hasPeer: true } }]
     }
   }
 
@@ -190,7 +222,7 @@ export const search = ({ kind, size }: Subject, depth: number, { admit, steps }:
     }
     if (!includes(newest.data, server.heard)) {
       note(findings.exceptions, "a restored server knows other data")
-    } else if (kind === "raft" && server.origin !== (newest.began ?? server.id)) {
+    } else if (kind === "raft" && !server.history?.origins.includes(newest.began ?? server.id)) {
       note(findings.exceptions, "another origin")
     } else {
       note(findings.violations, "the newest folder cannot start")
