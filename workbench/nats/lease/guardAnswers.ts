@@ -5,6 +5,7 @@
 import { Effect } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import { type RpcError, TemporarilyUnavailable, Timeout } from "../../../src/protocol/RpcError.ts"
+import * as Deadlines from "../../../src/services/Deadlines.ts"
 import { coalesce } from "../../../src/services/shared/coalesce.ts"
 import { Nats } from "../Nats.ts"
 import { LeaseTime } from "./Terms.ts"
@@ -16,7 +17,10 @@ import { LeaseTime } from "./Terms.ts"
 export const guardAnswers = Effect.fnUntraced(function* (node: NodeId, isHeld: () => boolean) {
   const { isConnected, request } = yield* Nats
   const roundTrip = request((connection) => connection.flush())
-  const isKnown = coalesce(Effect.isSuccess(Effect.timeout(roundTrip, yield* LeaseTime)))
+  const deadlines = yield* Deadlines.make
+  const isKnown = coalesce(
+    deadlines.timeoutOrElse(Effect.isSuccess(roundTrip), yield* LeaseTime, () => Effect.succeed(false))
+  )
 
   /** Whether this process takes a client's call now. */
   const isAnswering = (): boolean => isHeld() && isConnected()

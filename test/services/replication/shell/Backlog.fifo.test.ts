@@ -7,6 +7,7 @@ import * as Flush from "../../../../src/services/replication/Flush.ts"
 import * as Replicated from "../../../../src/services/replication/Replicated.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
 import * as TestCluster from "../../../support/services/TestCluster.ts"
+import { RpcServer } from "../../../../src/protocol/Rpcs.ts"
 
 const Add = Rpc.make("add", { request: { count: Schema.Int } })
 
@@ -25,7 +26,7 @@ describe("a node that catches up", () => {
       /** The counts that another fiber of n1 has seen. */
       const seen = [0]
       const node = Effect.gen(function* () {
-        const { handle, id } = yield* Node
+        const [{ id }, { handle }] = [yield* Node, yield* RpcServer]
         const state = yield* Replicated.gossip("items", counter)
         const append = state.submit(() => [{}, Option.some("an item")])
         yield* handle(Add, ({ count }) => Effect.as(Effect.replicateEffect(append, count), {}))
