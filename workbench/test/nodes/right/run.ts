@@ -5,6 +5,7 @@ import * as Retransmissions from "../../../checkers/Retransmissions.ts"
 import * as InProcessTest from "../../../run/InProcessTest.ts"
 import * as TestOptions from "../../../run/TestOptions.ts"
 import { judge } from "../../../run/TestResult.ts"
+import * as TroubleRemarks from "../../../run/TroubleRemarks.ts"
 import { usualChangePoints } from "../../../world/network/DeliveryOrder.ts"
 import * as Guide from "../../../search/Guide.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
@@ -51,7 +52,10 @@ export const run = Effect.fnUntraced(function* (
     if (fault === "none" && operations < fewestOperations) {
       problems.push(`seed ${seed}: only ${operations} operations`)
     }
-    problems.push(...Retransmissions.remarks(record, options).map((remark) => `seed ${seed}: ${remark}`))
+    // A fault may keep right nodes apart for the whole of a short test.
+    const untried = fault === "none" ? TroubleRemarks.onUntried(record) : []
+    const remarks = [...Retransmissions.remarks(record, options), ...TroubleRemarks.onNodes(record), ...untried]
+    problems.push(...remarks.map((remark) => `seed ${seed}: ${remark}`))
     // An unknown verdict blames no node: a fault may have lasted for the whole test.
     if (results.validity === false || warnings.length > 0 || anomalies.some(({ isOverlooked }) => isOverlooked)) {
       problems.push(...[...anomalies, ...warnings].map(({ message, name }) => `seed ${seed}: ${name}: ${message}`))
