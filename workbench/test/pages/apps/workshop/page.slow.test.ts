@@ -291,6 +291,16 @@ async function later() {
       }).pipe(Effect.scoped)
     )
 
+    it.effect("notes beside a valid verdict that the nodes never met", () =>
+      Effect.gen(function* () {
+        const { page } = yield* openWorkshop("2")
+        const answer = '(node.id === "n1" && node.send("n0", { type: "news" }), { id: [node.id, src, body.msg_id] })'
+        yield* write(page, programOf("generate", answer, "src, body"))
+        assert.strictEqual(yield* run(page), "No id twice.")
+        assert.match(yield* textOf(page, ".reason"), /^Note: No message between nodes arrived .* handles news\./)
+      }).pipe(Effect.scoped)
+    )
+
     it.effect("keeps the hint in sight for a large cluster, and beside a long log", () =>
       Effect.gen(function* () {
         const { page } = yield* openWorkshop("3d")
