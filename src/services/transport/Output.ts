@@ -1,26 +1,23 @@
 /**
- * The messages that wait for stdout, and the fiber that writes them. While none waits, a line may take the `Shortcut`.
+ * The buffer of the messages that wait for stdout. It is written at the end of a `batch` or of the event loop's turn.
  *
  * Once `outputCharacters` wait, the output has no room: senders block, and the node reads no further input. Once
  * `overfullCharacters` wait, no further message is encoded until stdout has caught up. A reply is then queued as an
  * unencoded value. That value still takes memory, so past a quota, error 13 replaces a long reply. The messages of
- * timers and retransmissions wait outside the queue, so interrupting their sender withdraws them.
+ * timers and retransmissions wait outside the buffer, so interrupting their sender withdraws them.
  */
 import {
-  type Array,
-  type Cause,
   Context,
   Duration,
   Effect,
   Fiber,
   Latch,
-  MutableRef,
+  MutableList,
   Option,
-  Queue,
   Result,
+  Scheduler,
   type Scope,
-  Semaphore,
-  Stream
+  Semaphore
 } from "effect"
 import { estimateLength } from "../../protocol/JsonText.ts"
 import * as Line from "../../protocol/Line.ts"
@@ -28,13 +25,15 @@ import type { Message } from "../../protocol/Message.ts"
 import { isLong } from "../shared/MessageBudget.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
 import * as Quota from "../shared/Quota.ts"
-import { type Pipes, writeSize } from "./Pipes.ts"
+import type { Pipes } from "./Pipes.ts"
 
 export interface Output {
-  /** Queues a message, and waits until the queue has room. If too many senders wait, all but replies are dropped. */
+  /** Queues a message, and waits until the buffer has room. If too many senders wait, all but replies are dropped. */
   offer(message: Message): Effect.Effect<void>
   /** Queues a message without waiting. Returns false if it cannot be encoded. */
   offerUnsafe(message: Message): boolean
+  /** Calls `handle`, and writes the messages that it has offered as soon as it returns. An exception becomes a defect. */
+  batch<R>(handle: () => Effect.Effect<void, never, R>): Effect.Effect<void, never, R>
   /** Whether `awaitRoom` would complete at once. */
   hasRoom(): boolean
   readonly awaitRoom: Effect.Effect<void>
@@ -48,91 +47,133 @@ export const OutputGrace = Context.Reference<Duration.Duration>("glomers/service
   defaultValue: () => Duration.seconds(2)
 })
 
-/** Writes to stdout until the scope closes, and then writes the messages that are still in the queue. */
-export const make = Effect.fnUntraced(function* ({
-  shortcut,
-  stdout
-}: Pipes): Effect.fn.Return<Output, never, Scope.Scope> {
+/** Writes to stdout until the scope closes, and then writes the messages that are still in the buffer. */
+export const make = Effect.fnUntraced(function* (pipes: Pipes): Effect.fn.Return<Output, never, Scope.Scope> {
   const limits = yield* NodeLimits
   const grace = yield* OutputGrace
-  const queue = yield* Queue.unbounded<Piece, Cause.Done>()
+  const dispatcher = (yield* Scheduler.Scheduler).makeDispatcher()
+  const runSync = Effect.runSyncWith(yield* Effect.context<never>())
   const room = yield* Latch.make(true)
   const blocked = yield* Semaphore.make(limits.blockedMessages)
 
-  // Mutable, because `offerUnsafe` runs outside of a fiber. `queued` and `written` are totals of characters.
-  const [queued, written] = [MutableRef.make(0), MutableRef.make(0)]
+  // Mutable, because messages are offered and written outside of a fiber.
+  /** Lines of text, and replies that are encoded only when they are written. */
+  const buffer = MutableList.make<string | Message>()
+  /** The totals of the characters that have entered and left the buffer. */
+  let [queued, written] = [0, 0]
+  let [isOpen, isBusy, isFlushDue] = [true, false, false]
   const unencoded = Quota.make(limits, "replies", "waitingRequests", "waitingCharacters")
-  /** For each request, the value that `written` will have when the request's last transmission has left the queue. */
+  /** For each request, the value that `written` will have when the request's last transmission has left the buffer. */
   const leavesAt = new WeakMap<Message, number>()
-  const waiting = () => queued.current - written.current
   const isOverfull = () =>
-    !room.isOpen() && (unencoded.items > 0 || limits.markIfReached("overfullCharacters", waiting()))
+    !room.isOpen() && (unencoded.items > 0 || limits.markIfReached("overfullCharacters", queued - written))
 
-  const pass = (text: string): Effect.Effect<string> => {
-    written.current += text.length
-    const hasRoom = unencoded.items === 0 && waiting() < limits.outputCharacters
-    return hasRoom ? Effect.as(room.open, text) : Effect.succeed(text)
+  const encodeLate = (reply: Message): string => {
+    const line = runSync(lineOrError(reply))
+    unencoded.remove(1, estimateLength(reply))
+    queued += line.length
+    return line
   }
-  const encodeAndPass = (reply: Message): Effect.Effect<string> =>
-    Effect.flatMap(lineOrError(reply), (line) => {
-      unencoded.remove(1, estimateLength(reply))
-      queued.current += line.length
-      return pass(line)
-    })
 
-  const writer = yield* Stream.fromQueue(queue).pipe(
-    Stream.mapArray(joinLines),
-    Stream.mapEffect((piece) => (typeof piece === "string" ? pass(piece) : encodeAndPass(piece))),
-    Stream.run(stdout),
+  /** Passes the buffer to stdout, until stdout is busy. */
+  const write = (): void => {
+    while (!isBusy && buffer.length > 0) {
+      let text = ""
+      while (text.length < writeSize && buffer.length > 0) {
+        const piece = MutableList.take(buffer) as string | Message
+        text += typeof piece === "string" ? piece : encodeLate(piece)
+      }
+      written += text.length
+      isBusy = !pipes.write(text, onDrain)
+    }
+  }
+
+  /** Writes, and then wakes the fibers that wait for room. Those run at once, so a sender never calls this. */
+  const flush = (): void => {
+    isFlushDue = false
+    write()
+    if (unencoded.items === 0 && queued - written < limits.outputCharacters) {
+      room.openUnsafe()
+    }
+  }
+
+  const onDrain = (): void => {
+    isBusy = false
+    flush()
+    if (!isOpen && !isBusy) {
+      pipes.end()
+    }
+  }
+
+  const add = (piece: string | Message): void => {
+    if (!isOpen) {
+      return
+    }
+    MutableList.append(buffer, piece)
+    queued += typeof piece === "string" ? piece.length : 0
+    if (limits.markIfReached("outputCharacters", queued - written)) {
+      room.closeUnsafe()
+    }
+    if (queued - written >= writeSize) {
+      write()
+    }
+    if (!isFlushDue) {
+      isFlushDue = true
+      dispatcher.scheduleTask(flush, 0)
+    }
+  }
+
+  const batch: Output["batch"] = (handle) => {
+    isFlushDue = true
+    try {
+      return handle()
+    } catch (defect) {
+      return Effect.die(defect)
+    } finally {
+      flush()
+    }
+  }
+
+  const serving = yield* pipes.serve.pipe(
     Effect.catch((error) =>
       Effect.logWarning("stdout is closed, replies can no longer be sent", error.message).pipe(ofTransport)
     ),
-    Effect.ensuring(Effect.andThen(Queue.shutdown(queue), room.open)),
-    Effect.forkDetach
+    Effect.onExit(() => {
+      isOpen = false
+      MutableList.clear(buffer)
+      return room.open
+    }),
+    Effect.forkDetach({ startImmediately: true })
   )
-  const awaitClosed = Effect.asVoid(Fiber.await(writer))
+  const awaitClosed = Effect.asVoid(Fiber.await(serving))
 
   const makesProgress = Effect.suspend(() => {
-    const before = written.current
-    return Effect.map(Effect.sleep(grace), () => written.current > before)
+    const before = written
+    return Effect.map(Effect.sleep(grace), () => written > before)
   })
   const giveUp = Effect.repeat(makesProgress, { while: (progress) => progress }).pipe(
     Effect.andThen(Effect.logWarning("stdout is not read, replies are lost").pipe(ofTransport)),
-    Effect.andThen(Effect.forkDetach(Fiber.interrupt(writer)))
+    Effect.andThen(Effect.forkDetach(Fiber.interrupt(serving)))
   )
   yield* Effect.addFinalizer(() => {
-    shortcut?.flushUnsafe()
-    Queue.endUnsafe(queue)
+    isOpen = false
+    if (!isBusy) {
+      onDrain()
+    }
     return Effect.raceFirst(awaitClosed, giveUp)
   })
-
-  /** Whether the writer waits for an empty queue. It has then passed every earlier line to stdout. */
-  const isIdle = (): boolean =>
-    queue.state._tag === "Open" && queue.state.takers.size > 0 && Queue.sizeUnsafe(queue) === 0
-
-  const enqueue = (line: string): void => {
-    if (shortcut !== undefined && isIdle() && shortcut.offerUnsafe(line)) {
-      return
-    }
-    if (Queue.offerUnsafe(queue, line)) {
-      queued.current += line.length
-      if (limits.markIfReached("outputCharacters", waiting())) {
-        room.closeUnsafe()
-      }
-    }
-  }
 
   const offerUnsafe = (message: Message): boolean => {
     if (isReply(message) && isOverfull()) {
       const isRefused = isLong(limits, message.body) && unencoded.refusal() !== undefined
       const reply = isRefused ? Line.asUnwritable(message, "too long for the full output") : message
       unencoded.add(1, estimateLength(reply))
-      Queue.offerUnsafe(queue, reply)
+      add(reply)
       return true
     }
     const text = Line.encodeMessage(message)
     if (Result.isSuccess(text)) {
-      enqueue(`${text.success}\n`)
+      add(`${text.success}\n`)
     }
     return Result.isSuccess(text)
   }
@@ -140,17 +181,17 @@ export const make = Effect.fnUntraced(function* ({
   const offer = (message: Message): Effect.Effect<void> =>
     Effect.suspend(() => {
       const isRequest = message.body.msg_id !== undefined && !isReply(message)
-      if (isRequest && (leavesAt.get(message) ?? 0) > written.current) {
+      if (isRequest && (leavesAt.get(message) ?? 0) > written) {
         return room.await
       }
       if (!isReply(message) && isOverfull()) {
         return offerLater(message)
       }
       if (!offerUnsafe(message)) {
-        return Effect.map(lineOrError(message), enqueue)
+        return Effect.map(lineOrError(message), add)
       }
       if (isRequest) {
-        leavesAt.set(message, queued.current)
+        leavesAt.set(message, queued)
       }
       return room.await
     })
@@ -161,11 +202,11 @@ export const make = Effect.fnUntraced(function* ({
       Option.match({ onNone: () => Effect.sync(() => limits.reached("blockedMessages")), onSome: () => offer(message) })
     )
 
-  return { offer, offerUnsafe, hasRoom: () => room.isOpen(), awaitRoom: room.await, isOverfull, awaitClosed }
+  return { offer, offerUnsafe, batch, hasRoom: () => room.isOpen(), awaitRoom: room.await, isOverfull, awaitClosed }
 })
 
-/** An entry of the output queue: whole lines of text, or a reply that is encoded only when it is written. */
-type Piece = string | Message
+/** The approximate size of a write, in characters: the capacity of a pipe. Larger writes cost more memory than time. */
+const writeSize = 1 << 16
 
 const isReply = ({ body }: Message): boolean => body.in_reply_to !== undefined
 
@@ -187,19 +228,6 @@ const lineOrError = (message: Message): Effect.Effect<string> =>
       )
     }
   })
-
-const joinLines = ([first, ...others]: Array.NonEmptyReadonlyArray<Piece>): Array.NonEmptyReadonlyArray<Piece> => {
-  const writes: Array.NonEmptyArray<Piece> = [first]
-  for (const piece of others) {
-    const last = writes[writes.length - 1]
-    if (typeof piece === "string" && typeof last === "string" && last.length < writeSize) {
-      writes[writes.length - 1] = last + piece
-    } else {
-      writes.push(piece)
-    }
-  }
-  return writes
-}
 
 /** Marks the log entries of the transport on stdin and stdout. */
 export const ofTransport = Effect.annotateLogs({ component: "Transport" })

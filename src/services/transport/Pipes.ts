@@ -1,26 +1,42 @@
-/** Stdin and stdout, as `StdioTransport` uses them. */
-import { type Effect, type Sink, type Stdio, Stream } from "effect"
+/** Stdin and stdout, as `StdioTransport` uses them. A process, a `Stdio` and the fuzzer each implement them. */
+import { type Cause, Effect, Function, Pull, Queue, type Scope, type Stdio, Stream } from "effect"
 
 export interface Pipes {
-  /** Calls `onText` for each chunk of stdin, and reads on once the returned effect has run. Completes at the end. */
-  read<R>(onText: (text: string) => Effect.Effect<void, never, R>): Effect.Effect<void, Error, R>
-  readonly stdout: Sink.Sink<void, string, never, Error>
-  readonly shortcut?: Shortcut
+  /** Calls `onText` for each chunk of stdin while it returns true. Then returns true, or false at the end of stdin. */
+  read(onText: (text: string) => boolean): Effect.Effect<boolean, Error>
+  /** Returns true if stdout has taken the whole text. Otherwise the next write must wait for a call of `onDrain`. */
+  write(text: string, onDrain: () => void): boolean
+  /** Closes stdout after the last write. */
+  end(): void
+  /** Serves stdout until it has ended, and fails if it breaks. This is run once. */
+  readonly serve: Effect.Effect<void, Error>
 }
 
-/** A way to stdout that needs no fiber. It may be used only while the sink waits for input. */
-export interface Shortcut {
-  /** Accepts a line, and writes it soon. Returns false if the line must go through the sink. */
-  offerUnsafe(line: string): boolean
-  /** Writes the accepted lines now. A refusal does that too, so the sink never overtakes them. */
-  flushUnsafe(): void
-}
-
-/** The approximate size of a write, in characters: the capacity of a pipe. Larger writes cost more memory than time. */
-export const writeSize: number = 1 << 16
-
-/** The pipes of any `Stdio`. */
-export const fromStdio = (stdio: Stdio.Stdio): Pipes => ({
-  read: (onText) => Stream.runForEach(Stream.decodeText(stdio.stdin), onText),
-  stdout: stdio.stdout({ endOnDone: true })
+/** The pipes of any `Stdio`. A write has drained once the sink asks for the next one. */
+export const fromStdio = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.Return<Pipes, never, Scope.Scope> {
+  const nextText = yield* Stream.toPull(Stream.rechunk(Stream.decodeText(stdio.stdin), 1))
+  const writes = yield* Queue.unbounded<string, Cause.Done>()
+  // Mutable, because `write` runs outside of a fiber.
+  let [onDrain, isTaken] = [Function.constVoid, false]
+  const nextWrite = Effect.suspend(() => {
+    if (isTaken) {
+      onDrain()
+    }
+    isTaken = true
+    return Queue.take(writes)
+  })
+  return {
+    read: (onText) =>
+      Effect.repeat(nextText, { while: ([text]) => onText(text) }).pipe(
+        Effect.as(true),
+        Pull.catchDone(() => Effect.succeed(false))
+      ),
+    write: (text, listener) => {
+      onDrain = listener
+      Queue.offerUnsafe(writes, text)
+      return false
+    },
+    end: () => void Queue.endUnsafe(writes),
+    serve: Stream.run(Stream.fromEffectRepeat(nextWrite), stdio.stdout({ endOnDone: true }))
+  }
 })

@@ -1,4 +1,10 @@
-/** Carries messages as lines of JSON on stdin and stdout. `Transport.layerStdio` describes the behaviour. */
+/**
+ * Carries messages as lines of JSON on stdin and stdout. `Transport.layerStdio` describes the behaviour.
+ *
+ * Most requests arrive alone, and their reply is ready at once. Waking a fiber that reads and a fiber that writes would
+ * be a third of their cost. So input is handled in the listener of stdin, and its replies are written before that
+ * listener returns. Stdin pauses, and a fiber takes over, only when something has to wait.
+ */
 import { Cause, Effect, Exit, type Scope } from "effect"
 import * as Line from "../../protocol/Line.ts"
 import type { Message } from "../../protocol/Message.ts"
@@ -15,7 +21,7 @@ export const make = Effect.fnUntraced(function* (pipes: Pipes): Effect.fn.Return
       readLines(pipes, (lines) =>
         // This waits for room before it handles the lines, not after, so the end of stdin is noticed even without room.
         output.hasRoom()
-          ? receive(lines, onMessage, output)
+          ? output.batch(() => receive(lines, onMessage, output))
           : Effect.andThen(output.awaitRoom, () => receive(lines, onMessage, output))
       ).pipe(
         Effect.catch((error) => Effect.logError("stdin cannot be read", error.message).pipe(Output.ofTransport)),
@@ -34,15 +40,19 @@ const readLines = Effect.fnUntraced(function* <R>(
   // Mutable, because the pipes may deliver a chunk outside of a fiber.
   let unfinished: Line.Line = ""
   let isFirstChunk = true
-  const lastLine = Effect.suspend(() => (unfinished === "" ? Effect.void : onLines([unfinished])))
-  const allLines = pipes.read((text) => {
+  let rest: Effect.Effect<void, never, R> = Effect.void
+  const onText = (text: string): boolean => {
     const lines: Array<Line.Line> = (isFirstChunk ? text.replace(byteOrderMark, "") : text).split("\n")
     isFirstChunk = false
     lines[0] = Line.append(unfinished, lines[0] as string)
     unfinished = lines.pop()!
-    return lines.length === 0 ? Effect.void : onLines(lines)
-  })
-  yield* Effect.andThen(allLines, lastLine)
+    rest = lines.length === 0 ? Effect.void : onLines(lines)
+    return rest === Effect.void
+  }
+  while (yield* pipes.read(onText)) {
+    yield* rest
+  }
+  yield* unfinished === "" ? Effect.void : onLines([unfinished])
 })
 
 /** Some editors and shells on Windows begin a text with this character. */

@@ -27,7 +27,7 @@ export class Transport extends Context.Service<Transport, Connection>()("glomers
    */
   static readonly layerStdio: Layer.Layer<Transport, never, Stdio.Stdio> = Layer.effect(
     Transport,
-    Stdio.Stdio.use((stdio) => StdioTransport.make(Pipes.fromStdio(stdio)))
+    Stdio.Stdio.use((stdio) => Effect.flatMap(Pipes.fromStdio(stdio), StdioTransport.make))
   )
 
   /**

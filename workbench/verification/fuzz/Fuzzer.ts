@@ -1,14 +1,15 @@
 /**
  * Sends a node valid requests in the midst of hostile input, and looks whether each is answered once.
  *
- * The node reads lines as under Maelstrom, in simulated time, so that a seed gives the same run each time. It has a
+ * The node runs the transport of a process on `RandomPipes`, in simulated time, so a seed repeats a run. It has a
  * store, and peers that send only forgeries: the node's own messages to them, changed at random.
  */
-import { Cause, Effect, Layer, Logger, Queue, type Random, Sink, Stdio, Stream } from "effect"
+import { Cause, Effect, Layer, Logger, Queue } from "effect"
 import type { Message } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { KeyValue } from "../../../src/protocol/Services.ts"
 import * as NodeProgram from "../../../src/services/node/NodeProgram.ts"
+import * as StdioTransport from "../../../src/services/transport/StdioTransport.ts"
 import { Transport } from "../../../src/services/transport/Transport.ts"
 import { keyValueStore, linearizable, timestampOracle } from "../../world/stores/Services.ts"
 import * as Draw from "../../world/time/Draw.ts"
@@ -16,6 +17,7 @@ import * as Seeds from "../../world/time/Seeds.ts"
 import * as VirtualTime from "../../world/time/VirtualTime.ts"
 import type { WorkloadName } from "../../workloads/Workloads.ts"
 import * as HostileLines from "./HostileLines.ts"
+import * as RandomPipes from "./RandomPipes.ts"
 import * as Requests from "./Requests.ts"
 
 /** The findings of a run. */
@@ -33,18 +35,18 @@ export const run = (
   requests: number
 ): Effect.Effect<Findings> => {
   const time = VirtualTime.make()
-  const random = Seeds.random(seed, "fuzzer")
   return time.run(
-    Effect.provide(program(layer, workload, random, requests), time.layer({ random: Seeds.random(seed, "node") }))
+    Effect.provide(program(layer, workload, seed, requests), time.layer({ random: Seeds.random(seed, "node") }))
   )
 }
 
 const program = Effect.fnUntraced(function* (
   layer: NodeProgram.NodeLayer,
   workload: WorkloadName,
-  random: Random.Random,
+  seed: string,
   requests: number
 ) {
+  const random = Seeds.random(seed, "fuzzer")
   const input = yield* Queue.unbounded<string>()
   const answers = new Map<number, number>()
   const problems: Array<string> = []
@@ -67,19 +69,15 @@ const program = Effect.fnUntraced(function* (
   }
 
   let begun = ""
-  const stdio = Stdio.layerTest({
-    stdin: Stream.encodeText(Stream.fromQueue(input)),
-    stdout: () =>
-      Sink.forEach((text: string | Uint8Array) =>
-        Effect.sync(() => {
-          const lines = (begun + String(text)).split("\n")
-          begun = lines.pop()!
-          for (const line of lines) {
-            take(JSON.parse(line) as Message)
-          }
-        })
-      )
-  })
+  const onOutput = (text: string) => {
+    const lines = (begun + text).split("\n")
+    begun = lines.pop()!
+    for (const line of lines) {
+      take(JSON.parse(line) as Message)
+    }
+  }
+  const pipes = yield* RandomPipes.make(input, onOutput, problems, Seeds.random(seed, "pipes"))
+  const transport = Layer.effect(Transport, StdioTransport.make(pipes))
   const deaths = Logger.make(({ cause, message }) => {
     const text = [message].flat().map(String).join(" ")
     if (/died/i.test(text)) {
@@ -88,7 +86,7 @@ const program = Effect.fnUntraced(function* (
   })
 
   const node = yield* NodeProgram.run(layer).pipe(
-    Effect.provide(Layer.mergeAll(Transport.layerStdio.pipe(Layer.provide(stdio)), Logger.layer([deaths]))),
+    Effect.provide(Layer.mergeAll(transport, Logger.layer([deaths]))),
     Effect.forkChild
   )
   const ask = (id: number, body: object) => ({ src: client, dest: self, body: { ...body, msg_id: id } })
