@@ -30,10 +30,10 @@ export const open = Effect.fnUntraced(function* (
   const [claims, folds] = [node?.claims ?? new Set<Claim>(), yield* Ref.make(HashSet.empty<string>())]
   const isFailing = yield* Ref.make(false)
 
-  /** Logs when the disk begins to fail, and when it works again. Thousands of requests may fail in between. */
+  /** Warns when the disk begins to fail, and logs when it works again. Thousands of requests may fail in between. */
   const report = Effect.fnUntraced(function* (error?: StorageError) {
     if ((yield* Ref.getAndSet(isFailing, error !== undefined)) !== (error !== undefined)) {
-      yield* error === undefined ? Effect.logInfo("the disk works again") : Effect.logError(error.text)
+      yield* error === undefined ? Effect.logInfo("the disk works again") : Effect.logWarning(error.text)
     }
   })
 
