@@ -2,15 +2,8 @@
  * One attempt of an `RpcClient`: sends a request to one node over HTTP, and decides what the outcome proves. An error
  * is definite only if the node says so or no connection was made, and only if the request was sent once.
  */
-import { Context, Effect, Function, Predicate, Result, Schema } from "effect"
-import {
-  FetchHttpClient,
-  type HttpBody,
-  HttpClient,
-  type HttpClientError,
-  HttpClientRequest,
-  UrlParams
-} from "effect/http"
+import { Context, Effect, Predicate, Result, Schema } from "effect"
+import { FetchHttpClient, type HttpBody, HttpClient, type HttpClientError, HttpClientRequest } from "effect/http"
 import * as HttpStatus from "../protocol/HttpStatus.ts"
 import { parseJson } from "../protocol/Json.ts"
 import { toJson } from "../protocol/Payload.ts"
@@ -27,19 +20,26 @@ export const make = (http: HttpClient.HttpClient, rpc: AnyRpc, { host, href }: U
   const post = HttpClientRequest.post(`${href.replace(/\/$/, "")}/${encodeURIComponent(rpc.type)}`)
   const decode = decoderOf(rpc, host)
   return Effect.fnUntraced(function* (body) {
-    // An application's client may retry, which prepares the request again, or follow a redirect. Only this call sees
-    // the list.
-    const prepared: Array<HttpClientRequest.HttpClientRequest> = []
+    // An application's client may retry, or follow a redirect. Only this call sees these flags.
+    let [isSent, isResent] = [false, false]
+    const onRequest = (): true => {
+      isResent ||= isSent
+      return true
+    }
     const watched = HttpClient.mapRequest(http, (request) => {
-      prepared.push(marked(request))
-      return prepared.at(-1)!
+      onRequest()
+      return onSending(request, () => (isSent = onRequest()))
     })
-    /** A later request's refusal says nothing about the first request. */
+    /** A later request's refusal says nothing about the first request. Most redirects turn a `POST` into a `GET`. */
     const judge = (error: RpcError, last: HttpClientRequest.HttpClientRequest): RpcError =>
-      error.definite && (prepared.length > 1 || prepared.some(({ urlParams }) => urlParams !== last.urlParams))
+      error.definite && (isResent || last.method === "GET")
         ? new Crash({ text: `the HTTP client has sent ${rpc.type} more than once: ${error.text}` })
         : error
-    return yield* watched.execute(HttpClientRequest.setBody(post, body)).pipe(
+    const execute = watched.execute(HttpClientRequest.setBody(post, body))
+    // Spans and their headers would cost more than the rest of this client, so they need a tracer, as in a node. Effect
+    // asks about a span before each request, even if that request never gets as far as its body.
+    const untraced = Effect.provideService(execute, HttpClient.TracerDisabledWhen, onRequest)
+    return yield* ((yield* Tracing.isOn) ? execute : untraced).pipe(
       Effect.flatMap((response) =>
         Effect.flatMap(response.text, (text) =>
           Effect.fromResult(Result.mapError(decode(response.status, text), (error) => judge(error, response.request)))
@@ -51,27 +51,29 @@ export const make = (http: HttpClient.HttpClient, rpc: AnyRpc, { host, href }: U
 }
 
 /**
- * Gives a request an object of parameters that no other request has. A copy with further headers keeps that object. A
- * request that follows a redirect has another one, even if its URL is the same.
+ * Calls `notify` whenever the bytes of a request are read. Each of Effect's clients reads them once to send them, and
+ * does so below all middleware, which may repeat a request that it has prepared only once.
  */
-const marked = ({
-  body,
-  hash,
-  headers,
-  method,
-  url,
-  urlParams
-}: HttpClientRequest.HttpClientRequest): HttpClientRequest.HttpClientRequest =>
-  HttpClientRequest.makeWith(method, url, UrlParams.make(urlParams.params), hash, headers, body)
+const onSending = (
+  request: HttpClientRequest.HttpClientRequest,
+  notify: () => void
+): HttpClientRequest.HttpClientRequest => {
+  const { body, hash, headers, method, url, urlParams } = request
+  if (body._tag !== "Uint8Array") {
+    return request
+  }
+  const get = (): Uint8Array => {
+    notify()
+    return body.body
+  }
+  return HttpClientRequest.makeWith(method, url, urlParams, hash, headers, Object.create(body, { body: { get } }))
+}
 
 /** The HTTP client of the context, adjusted for {@link make}. */
-export const client: Effect.Effect<HttpClient.HttpClient, never, HttpClient.HttpClient> = Effect.gen(function* () {
-  const http = HttpClient.tapRequest(yield* HttpClient.HttpClient, () => followNoRedirect)
-  // Spans and their headers would cost more than the rest of this client, so they need a tracer, as in a node.
-  return (yield* Tracing.isOn)
-    ? http
-    : HttpClient.transformResponse(http, Effect.provideService(HttpClient.TracerDisabledWhen, Function.constTrue))
-})
+export const client: Effect.Effect<HttpClient.HttpClient, never, HttpClient.HttpClient> = Effect.map(
+  HttpClient.HttpClient,
+  HttpClient.tapRequest(() => followNoRedirect)
+)
 
 /**
  * Keeps `fetch` from following a redirect, after which a failure would say nothing about the first request. Node's

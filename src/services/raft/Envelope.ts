@@ -12,10 +12,14 @@ const key = "glomers/ids"
 const envelope = <Fields extends Schema.Struct.Fields>(fields: Fields) =>
   Schema.Struct({ [key]: Schema.Literal(1), ...fields })
 
-/** A command or an element of the application. Only a command may have an id. */
-const Own = envelope({ value: Schema.Any, id: Schema.optionalKey(Schema.String) })
+/** The id of a command, and the index of the log up to which the command's node had not applied that id. */
+const Identity = Schema.Tuple([Schema.String, Schema.Natural])
+export type Identity = readonly [id: string, isNewUpTo: number]
 
-/** The command to forget the ids that were applied up to an index of the log. */
+/** A command or an element of the application. Only a command may have an id. */
+const Own = envelope({ value: Schema.Any, id: Schema.optionalKey(Identity) })
+
+/** The command to forget the ids that were applied up to an index of the log. As an element, it is the latest one. */
 const Forget = envelope({ forgetUpTo: Schema.Natural })
 
 /** The element with one chunk of `AppliedIds`. */
@@ -23,14 +27,14 @@ const Chunk = envelope({ chunk: Schema.String })
 
 export interface Own {
   readonly value: Schema.Json
-  readonly id?: string
+  readonly id?: Identity
 }
 
 export interface Forget {
   readonly forgetUpTo: number
 }
 
-export const ofOwn = (value: Schema.Json, id?: string): Schema.Json =>
+export const ofOwn = (value: Schema.Json, id?: Identity): Schema.Json =>
   id !== undefined ? { [key]: 1, id, value } : isEnvelope(value) ? { [key]: 1, value } : value
 
 export const ofForget = (forgetUpTo: number): Schema.Json => ({ [key]: 1, forgetUpTo })
@@ -50,28 +54,34 @@ export const openCommand = (json: Schema.Json): Result.Result<Own | Forget, stri
 export interface Contents {
   readonly own: ReadonlyArray<Schema.Json>
   readonly chunks: ReadonlyArray<string>
+  /** The index up to which ids are forgotten, or 0 if none is. */
+  readonly forgotten: number
 }
 
-export const ofContents = ({ chunks, own }: Contents): ReadonlyArray<Schema.Json> => [
+export const ofContents = ({ chunks, forgotten, own }: Contents): ReadonlyArray<Schema.Json> => [
   ...own.map((element) => ofOwn(element)),
-  ...chunks.map((chunk) => ({ [key]: 1, chunk }))
+  ...chunks.map((chunk) => ({ [key]: 1, chunk })),
+  ...(forgotten > 0 ? [ofForget(forgotten)] : [])
 ]
 
 /** Reads elements of a snapshot, or says why this node cannot. */
 export const openElements = (elements: ReadonlyArray<Schema.Json>): Result.Result<Contents, string> => {
   const [own, chunks]: [Array<Schema.Json>, Array<string>] = [[], []]
+  let forgotten = 0
   for (const json of elements) {
     if (!isEnvelope(json)) {
       own.push(json)
     } else if (isChunk(json)) {
       chunks.push(json.chunk)
+    } else if (isForgetEnvelope(json)) {
+      forgotten = json.forgetUpTo
     } else if (isOwn(json)) {
       own.push(json.value)
     } else {
       return newer
     }
   }
-  return Result.succeed({ own, chunks })
+  return Result.succeed({ own, chunks, forgotten })
 }
 
 const isEnvelope = (json: Schema.Json): boolean => Predicate.hasProperty(json, key)

@@ -3,26 +3,34 @@ import { Cause, Effect, Exit, MutableRef, Result, type Schema } from "effect"
 import { isLongerThan } from "../../protocol/JsonText.ts"
 import * as JsonCodec from "../../protocol/JsonCodec.ts"
 import { maxLineLength } from "../../protocol/Limits.ts"
-import { Crash, type RpcError } from "../../protocol/RpcError.ts"
+import { Crash, type RpcError, Timeout } from "../../protocol/RpcError.ts"
 import type { Usage } from "../storage/LogCapacity.ts"
 import { reportDefect } from "../TestHooks.ts"
 import * as AppliedIds from "./AppliedIds.ts"
+import type { Contents, Identity } from "./Envelope.ts"
 import type { Forgetting } from "./Forgetting.ts"
 
 export interface Repeats<A> {
   /** The answer to the command that was applied under this id, unless the id is new or forgotten. */
   answerUnsafe(id: string): Answer<A> | undefined
+  /**
+   * The answer to a committed command that must not be applied: a repeat, or a command that may be one. A node that was
+   * frozen can submit a request whose repeat other nodes have applied and forgotten meanwhile.
+   */
+  screenUnsafe(identity: Identity): Answer<A> | undefined
   /** Remembers the result of the command at an index of the log, and returns the answer that its repeats will get. */
   remember(index: number, id: string, result: A): Effect.Effect<Answer<A>>
   forget(upTo: number): Effect.Effect<void>
   /** The ids for a snapshot. */
-  takeUnsafe(): ReadonlyArray<string>
+  takeUnsafe(): Ids
   /** Notes that the journal now has all ids in a snapshot. */
   markStoredUnsafe(): void
-  restore(chunks: ReadonlyArray<string>): Effect.Effect<void>
+  restore(ids: Ids): Effect.Effect<void>
   /** Adds the memory of the ids to the usage of a journal, which knows only the texts in its last snapshot. */
   including(usage: Usage): Usage
 }
+
+type Ids = Omit<Contents, "own">
 
 type Answer<A> = Exit.Exit<A, RpcError>
 
@@ -30,6 +38,7 @@ export const make = <A>(name: string, schema: Schema.Codec<A, unknown>, forgetti
   const codec = JsonCodec.of(schema)
   // These are not `Ref`s, because a step of the server reads them synchronously.
   const table = MutableRef.make(AppliedIds.make())
+  const forgotten = MutableRef.make(0)
   const storedBytes = MutableRef.make(0)
   const markStoredUnsafe = (): void => void MutableRef.set(storedBytes, table.current.textBytes)
 
@@ -44,14 +53,15 @@ export const make = <A>(name: string, schema: Schema.Codec<A, unknown>, forgetti
         : Result.succeed(written)
     )
 
+  const answerUnsafe: Repeats<A>["answerUnsafe"] = (id) => {
+    const applied = AppliedIds.find(table.current, id)
+    const result = applied?.length === 3 ? codec.read(applied[2]) : undefined
+    return applied && (result !== undefined && Result.isSuccess(result) ? Exit.succeed(result.success) : withoutResult)
+  }
+
   return {
-    answerUnsafe: (id) => {
-      const applied = AppliedIds.find(table.current, id)
-      const result = applied?.length === 3 ? codec.read(applied[2]) : undefined
-      return (
-        applied && (result !== undefined && Result.isSuccess(result) ? Exit.succeed(result.success) : withoutResult)
-      )
-    },
+    answerUnsafe,
+    screenUnsafe: ([id, isNewUpTo]) => answerUnsafe(id) ?? (forgotten.current > isNewUpTo ? tooOld : undefined),
     remember: Effect.fnUntraced(function* (index, id, result) {
       const written = write(result)
       AppliedIds.remember(table.current, Result.isSuccess(written) ? [index, id, written.success.json] : [index, id])
@@ -67,13 +77,15 @@ export const make = <A>(name: string, schema: Schema.Codec<A, unknown>, forgetti
     forget: (upTo) =>
       Effect.suspend(() => {
         AppliedIds.forget(table.current, upTo)
+        MutableRef.update(forgotten, (before) => Math.max(before, upTo))
         return forgetting.onForgotten(upTo)
       }),
-    takeUnsafe: () => AppliedIds.take(table.current),
+    takeUnsafe: () => ({ chunks: AppliedIds.take(table.current), forgotten: forgotten.current }),
     markStoredUnsafe,
-    restore: (chunks) =>
+    restore: ({ chunks, forgotten: upTo }) =>
       Effect.suspend(() => {
         MutableRef.set(table, AppliedIds.restore(chunks))
+        MutableRef.set(forgotten, upTo)
         markStoredUnsafe()
         return chunks.length === 0
           ? forgetting.onForgotten(Infinity)
@@ -87,6 +99,10 @@ export const make = <A>(name: string, schema: Schema.Codec<A, unknown>, forgetti
     }
   }
 }
+
+const tooOld = Exit.fail(
+  new Timeout({ text: "this node was far behind, so an earlier attempt may have been applied, and its id forgotten" })
+)
 
 /** A chunk holds a result as a text, whose escapes can double its length, and must fit into a message with its id. */
 const maxResultLength: number = maxLineLength / 4

@@ -10,7 +10,7 @@ import { payloadOf } from "../../data/Bodies.ts"
 import { clientTimeout } from "../../nats/NatsNode.ts"
 
 export interface LocalClient {
-  /** Sends a request to the node, and returns the JSON text of its reply's fields. It waits like Maelstrom's clients. */
+  /** Calls the node, and returns the JSON text of the reply's fields. It waits as long as Maelstrom's clients. */
   call(type: string, payload: { readonly [key: string]: Schema.Json }): Effect.Effect<string, RpcError>
   /** Whether the node has answered its `init`. */
   isUp(): boolean

@@ -151,6 +151,10 @@ describe.each(Object.entries(layers))("RpcClient on %s", (_, layer) => {
       HttpClient.retryTransient({ times: 1 }),
       (response: ServerResponse) => response.destroy()
     ],
+    "retries within a timeout": [
+      (http) => http.pipe(HttpClient.retryTransient({ times: 1 }), HttpClient.timeout("1 minute")),
+      json(504, { code: 0, text: "late" })
+    ],
     "follows a redirect": [HttpClient.followRedirects(), redirect(302)],
     "follows a redirect to the same URL": [
       HttpClient.followRedirects(),
@@ -184,7 +188,8 @@ describe.each(Object.entries(layers))("RpcClient on %s", (_, layer) => {
         http.pipe(
           HttpClient.mapRequest(HttpClientRequest.setUrlParam("key", "1")),
           HttpClient.followRedirects(),
-          HttpClient.retryTransient({ times: 1 })
+          HttpClient.retryTransient({ times: 1 }),
+          (inner) => HttpClient.make((request) => inner.execute(HttpClientRequest.setUrlParam(request, "more", "2")))
         )
       )
       assert.strictEqual((yield* Effect.flip(client.read({})))._tag, "PreconditionFailed")

@@ -146,6 +146,23 @@ describe("the id of a command", () => {
     )
   )
 
+  it.live.each([0, 1, 2])(
+    "is not applied again by node %s, which got the first attempt while it was frozen for long",
+    (at) =>
+      run(withIds, ({ nodes }) =>
+        Effect.gen(function* () {
+          const [frozen, ...others] = Array.rotate(nodes, at)
+          yield* Effect.andThen(frozen.pause, Effect.flip(add(frozen, "a")))
+          yield* Effect.andThen(add(others[0], "a"), Effect.sleep("130 seconds"))
+          // The other nodes must know from a snapshot that they have forgotten ids.
+          yield* Effect.forEach(Array.range(1, 20), (value) => others[0].call(Service.add, { value }))
+          yield* Effect.forEach(others, (node) => node.restart)
+          yield* Effect.all([Effect.sleep("3 seconds"), frozen.resume, Effect.sleep("10 seconds")])
+          assert.strictEqual(yield* atOf(frozen, "b"), 21)
+        })
+      )
+  )
+
   it.live("has 1 to 1,000 characters", () =>
     run(withIds, ({ nodes: [one] }) =>
       Effect.gen(function* () {
