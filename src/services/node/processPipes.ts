@@ -21,21 +21,17 @@ export const processPipes: Effect.Effect<Pipes, never, Scope.Scope> = Effect.gen
 
 const read: Pipes["read"] = (onText) =>
   Effect.callback((resume) => {
-    const { stdin } = process
-    const stop = (): void => {
-      stopWatching()
-      stdin.off("data", onData).pause()
-    }
     const complete: typeof resume = (result) => {
-      stop()
+      stopWatching()
+      process.stdin.off("data", onData).pause()
       resume(result)
     }
     const onData = (text: string): void => (onText(text) ? undefined : complete(Effect.succeed(true)))
-    const stopWatching = finished(stdin, { writable: false }, (error) =>
+    const stopWatching = finished(process.stdin, { writable: false }, (error) =>
       complete(error ? Effect.fail(error) : Effect.succeed(false))
     )
-    stdin.on("data", onData).resume()
-    return Effect.sync(stop)
+    process.stdin.on("data", onData).resume()
+    return Effect.sync(() => complete(Effect.interrupt))
   })
 
 /** Writes to the descriptor of stdout, which is quicker. Its stream gets the bytes that do not fit, and any error. */

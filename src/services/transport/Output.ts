@@ -147,11 +147,9 @@ export const make = Effect.fnUntraced(function* (pipes: Pipes): Effect.fn.Return
   )
   const awaitClosed = Effect.asVoid(Fiber.await(serving))
 
-  const makesProgress = Effect.suspend(() => {
-    const before = written
-    return Effect.map(Effect.sleep(grace), () => written > before)
-  })
-  const giveUp = Effect.repeat(makesProgress, { while: (progress) => progress }).pipe(
+  const giveUp = Effect.sync(() => written).pipe(
+    Effect.tap(Effect.sleep(grace)),
+    Effect.repeat({ while: (before) => written > before }),
     Effect.andThen(Effect.logWarning("stdout is not read, replies are lost").pipe(ofTransport)),
     Effect.andThen(Effect.forkDetach(Fiber.interrupt(serving)))
   )

@@ -1,5 +1,5 @@
 /** Stdin and stdout, as `StdioTransport` uses them. A process, a `Stdio` and the fuzzer each implement them. */
-import { type Cause, Effect, Function, Pull, Queue, type Scope, type Stdio, Stream } from "effect"
+import { type Cause, Effect, Pull, Queue, type Scope, type Stdio, Stream } from "effect"
 
 export interface Pipes {
   /** Calls `onText` for each chunk of stdin while it returns true. Then returns true, or false at the end of stdin. */
@@ -15,15 +15,12 @@ export interface Pipes {
 /** The pipes of any `Stdio`. A write has drained once the sink asks for the next one. */
 export const fromStdio = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.Return<Pipes, never, Scope.Scope> {
   const nextText = yield* Stream.toPull(Stream.rechunk(Stream.decodeText(stdio.stdin), 1))
-  const writes = yield* Queue.unbounded<string, Cause.Done>()
-  // Mutable, because `write` runs outside of a fiber.
-  let [onDrain, isTaken] = [Function.constVoid, false]
+  const writes = yield* Queue.unbounded<Write, Cause.Done>()
+  // Mutable, because the sink reports the end of one write only by asking for the next one.
+  let last: Write | undefined
   const nextWrite = Effect.suspend(() => {
-    if (isTaken) {
-      onDrain()
-    }
-    isTaken = true
-    return Queue.take(writes)
+    last?.onDrain()
+    return Effect.map(Queue.take(writes), (write) => (last = write).text)
   })
   return {
     read: (onText) =>
@@ -31,12 +28,10 @@ export const fromStdio = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effec
         Effect.as(true),
         Pull.catchDone(() => Effect.succeed(false))
       ),
-    write: (text, listener) => {
-      onDrain = listener
-      Queue.offerUnsafe(writes, text)
-      return false
-    },
+    write: (text, onDrain) => !Queue.offerUnsafe(writes, { text, onDrain }),
     end: () => void Queue.endUnsafe(writes),
     serve: Stream.run(Stream.fromEffectRepeat(nextWrite), stdio.stdout({ endOnDone: true }))
   }
 })
+
+type Write = { readonly text: string; readonly onDrain: () => void }
