@@ -56,13 +56,10 @@ export interface ClusterNodes extends Schema.Schema.Type<typeof ClusterNodes> {}
 export type ProgramNodes = GuestNodes | ProcessNodes
 
 /**
- * The folder in which a program was tested: its `path` from the folder of the stored run or sweep. If the two folders
- * have only the root in common, a `digest` of its absolute path is stored instead.
+ * The folder in which a program was tested: a `digest` of its absolute path, and its `path` from the folder of the
+ * stored run or sweep. That path is left out if the two folders have only the root in common.
  */
-export const WorkingFolder = Schema.Union([
-  Schema.Struct({ path: Schema.String }),
-  Schema.Struct({ digest: Schema.String })
-])
+export const WorkingFolder = Schema.Struct({ digest: Schema.String, path: Schema.optionalKey(Schema.String) })
 export type WorkingFolder = typeof WorkingFolder.Type
 
 /** The nodes under test. */

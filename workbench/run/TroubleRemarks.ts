@@ -16,7 +16,7 @@ type Source = Trace.Source & Pick<TestRecord, "logs" | "storedLogs" | "refusal">
 /** The remarks on what went wrong in the nodes of a run. */
 export const onNodes = (record: Source): ReadonlyArray<string> => {
   const logs = record.storedLogs ?? record.logs
-  return [...LibraryLog.remarks(logs), ...deadThread(logs), ...missingHandlers(record, logs)]
+  return [...LibraryLog.remarks(logs), ...deadThread(record, logs), ...missingHandlers(record, logs)]
 }
 
 /** The remarks on what a valid run has not tried. */
@@ -26,13 +26,19 @@ export const onUntried = (record: Source): ReadonlyArray<string> => [
 ]
 
 /** A remark on the first node that lost a thread. A log has no times, so the exception is not called a cause. */
-const deadThread = (logs: TestRecord["logs"]): ReadonlyArray<string> =>
+const deadThread = (record: Source, logs: TestRecord["logs"]): ReadonlyArray<string> =>
   Object.entries(logs)
     .flatMap(([node, log]) => {
-      const exception = fatalToThread(log)
+      let isSilent: boolean | undefined
+      const exception = fatalToThread(log, () => (isSilent ??= hasUnanswered(record, node)))
       return exception === undefined ? [] : `${phrases.deadThread} ${node} logged: ${truncate(exception, 400)}`
     })
     .slice(0, 1)
+
+/** Whether a node has received more requests from clients than it has sent them replies. */
+const hasUnanswered = ({ journal = [] }: Source, node: string): boolean =>
+  journal.filter(({ event, message }) => event === "recv" && message.dest === node && isClient(message.src)).length >
+  journal.filter(({ event, message }) => event === "send" && message.src === node && isClient(message.dest)).length
 
 /** A one-way message gets no reply, so only the log of its receiver shows the refusal. */
 const missingHandlers = (record: Source, logs: TestRecord["logs"]): ReadonlyArray<string> => {

@@ -23,17 +23,16 @@ export const record = Effect.fn("WorkingFolder.record")(function* (
   const [from, to] = [yield* (yield* FileSystem.FileSystem).realPath(stored), resolve(nodes.folder ?? ".")]
   const bin = nodes.folder === undefined || !isRelativePath(nodes.bin) ? nodes.bin : pathFrom(to, nodes.bin)
   // A way that leads through the root of the file system would spell out an absolute path.
-  const workingFolder = topOf(from) === topOf(to) ? { path: relative(from, to) || "." } : { digest: digestOf(to) }
+  const workingFolder = { digest: digestOf(to), ...(topOf(from) === topOf(to) && { path: relative(from, to) || "." }) }
   return { nodes: { ...Struct.omit(nodes, ["folder"]), bin } as Nodes, workingFolder }
 })
 
-/** The absolute path of a recorded folder. A digest only recognises the current folder, and is otherwise undefined. */
-export const locate = (recorded: WorkingFolder, stored: string): string | undefined => {
-  if ("path" in recorded) {
-    return resolve(realpathSync(stored), recorded.path)
-  }
-  return recorded.digest === digestOf(resolve()) ? resolve() : undefined
-}
+/** The folder to which the recorded path leads now. It is another folder if the run or its project was moved. */
+export const locate = ({ path }: WorkingFolder, stored: string): string | undefined =>
+  path === undefined ? undefined : resolve(realpathSync(stored), path)
+
+/** Whether this absolute path is that of the recorded folder. */
+export const is = ({ digest }: WorkingFolder, folder: string): boolean => digest === digestOf(folder)
 
 /** The path of a file from a folder, in a form that is never taken for a command of the `PATH`. */
 export const pathFrom = (folder: string, file: string): string => relative(folder, file).replace(/^(?!\.\.\/)/, "./")

@@ -24,7 +24,7 @@ export const find = Effect.fn("ProgramFolder.find")(function* (
 ): Effect.fn.Return<ProgramNodes, CannotRun> {
   const folder = yield* origin.workingFolder === undefined
     ? guessed(nodes, origin.stored)
-    : recorded(nodes, origin.stored, WorkingFolder.locate(origin.workingFolder, origin.stored))
+    : recorded(nodes, origin.stored, origin.workingFolder)
   if (folder === resolve()) {
     return nodes
   }
@@ -42,13 +42,23 @@ export const find = Effect.fn("ProgramFolder.find")(function* (
 })
 
 /** The recorded folder, unless the store has been moved without its program. */
-const recorded = Effect.fnUntraced(function* (nodes: ProgramNodes, stored: string, folder: string | undefined) {
-  const here = resolve()
-  if (folder !== undefined && existsSync(folder) && (hasFiles(nodes, folder) || !hasFiles(nodes, here))) {
-    return folder
+const recorded = Effect.fnUntraced(function* (nodes: ProgramNodes, stored: string, working: Recorded) {
+  const [here, folder] = [resolve(), WorkingFolder.locate(working, stored)]
+  if (WorkingFolder.is(working, here)) {
+    return here
+  }
+  const isHere = yield* isUnchanged(nodes, here)
+  // After a move, the path may lead to any folder, so the program's files have to confirm that folder.
+  if (folder !== undefined && existsSync(folder)) {
+    const isConfirmed = WorkingFolder.is(working, folder)
+      ? hasFiles(nodes, folder) || !hasFiles(nodes, here)
+      : hasFiles(nodes, folder) && (!isHere || (yield* isUnchanged(nodes, folder)))
+    if (isConfirmed) {
+      return folder
+    }
   }
   const needsNoFolder = [nodes.bin, ...nodes.args].every((word) => isAbsolute(word) || word.startsWith("-"))
-  return needsNoFolder || isWithin(realpathSync(stored), here) || (yield* isUnchanged(nodes, here)) ? here : undefined
+  return needsNoFolder || isWithin(realpathSync(stored), here) || isHere ? here : undefined
 })
 
 /** Earlier releases recorded no folder. Their default store is in the folder of its tests. */

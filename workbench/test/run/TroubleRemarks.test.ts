@@ -118,6 +118,12 @@ describe("a valid run", () => {
     })
   )
 
+  it.effect.each(["thread 'main' panicked at main.rs:4:9:", "#<Thread:0x1 run> terminated with exception:"])(
+    "has no remark on a node that answers every client, although it logs %s",
+    (heading) =>
+      Effect.map(logging(`${heading}\nnode.rb:5:in run: late (Late)`, 0), (all) => assert.deepStrictEqual(all, []))
+  )
+
   const apart = { nemesis: ["partition"], seed: "5" } as const
 
   it.effect("says so if the nodes sent each other messages, and none arrived", () =>

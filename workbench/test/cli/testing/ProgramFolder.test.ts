@@ -59,6 +59,24 @@ describeProgram("a repeat of a stored run", (it) => {
     })
   )
 
+  it.effect.each([simulated, "--bin node -- node"])(
+    "runs the tested program if the run was kept at another depth: %s",
+    (program) =>
+      Effect.gen(function* () {
+        const { exitsWith, root, save } = yield* projects
+        save("node.mjs", right)
+        save("a/node.js", 'import("./node.mjs")')
+        yield* exitsWith(1, "a", `${test} ${program}`)
+        for (const kept of ["bugs/one", "artifacts/store/echo/one"]) {
+          cpSync(`${root}/a/store/latest`, `${root}/a/${kept}`, { recursive: true, dereference: true })
+          yield* exitsWith(1, "a", `replay ${kept} --out ${root}/runs`)
+        }
+        // The project and its artifacts are elsewhere on another machine.
+        renameSync(`${root}/a`, `${root}/moved`)
+        yield* exitsWith(1, "moved", "replay artifacts/store/echo/one")
+      })
+  )
+
   it.effect("is refused with the reason if only another program has that name", () =>
     Effect.gen(function* () {
       const { exitsWith, root, save } = yield* projects
