@@ -32,7 +32,9 @@ export interface Output {
   offer(message: Message): Effect.Effect<void>
   /** Queues a message without waiting. Returns false if it cannot be encoded. */
   offerUnsafe(message: Message): boolean
-  /** Calls `handle`, and writes the messages that it has offered as soon as it returns. An exception becomes a defect. */
+  /**
+   * Calls `handle`, and writes the messages that it has offered as soon as it returns. An exception becomes a defect.
+   */
   batch<R>(handle: () => Effect.Effect<void, never, R>): Effect.Effect<void, never, R>
   /** Whether `awaitRoom` would complete at once. */
   hasRoom(): boolean

@@ -67,7 +67,9 @@ export const admit = (given: Facts): Admission => {
 /** The number of starts that a record keeps. A backup of the server that is older no longer recognises the folder. */
 export const maxStarts = 1000
 
-/** Leaves out the records of a displaced history. In a cluster of an earlier release, only the records show a history. */
+/**
+ * Leaves out the records of a displaced history. In a cluster of an earlier release, only the records show a history.
+ */
 const ofPresentHistory = (facts: Facts): Facts => {
   const { cluster, peers, recorded } = facts
   const hasBegun = recorded !== undefined || peers.length > 0

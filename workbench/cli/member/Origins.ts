@@ -1,4 +1,7 @@
-/** The server's record of a cluster's history: the origins that all admitted folders share, and the nodes of those folders. */
+/**
+ * The server's record of a cluster's history: the origins that all admitted folders share, and the nodes of those
+ * folders.
+ */
 import { Schema } from "effect"
 import { versioned } from "../../data/versioned.ts"
 import { Counts } from "./NodeRecord.ts"
