@@ -19,7 +19,7 @@ const reaching: { readonly [subject: string]: ReadonlyArray<string> } = {
   "5b leader": ["18"],
   "5b read-replicas": ["2", "7"],
   "5b sharded": ["29"],
-  "5c raft": ["3", "6", "14", "85", "160"],
+  "5c raft": ["3", "6", "14", "85", "160", "42"],
   "5c replicated": ["7", "11", "5011"],
   "6c total-order": ["1", "2", "5"],
   "lin-kv raft": ["67", "475"]
