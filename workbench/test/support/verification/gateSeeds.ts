@@ -22,5 +22,5 @@ const reaching: { readonly [subject: string]: ReadonlyArray<string> } = {
   "5c raft": ["3", "6", "14", "85", "160", "42"],
   "5c replicated": ["7", "11", "5011"],
   "6c total-order": ["1", "2", "5"],
-  "lin-kv raft": ["67", "475"]
+  "lin-kv raft": ["67", "329", "475"]
 }
