@@ -10,7 +10,8 @@ import {
   Result,
   Schema,
   SchemaAST,
-  type SchemaIssue
+  type SchemaIssue,
+  Struct
 } from "effect"
 import { isContainer } from "./Changes.ts"
 import * as StoredSchema from "./StoredSchema.ts"
@@ -18,8 +19,8 @@ import * as StoredSchema from "./StoredSchema.ts"
 export interface ExcessField {
   readonly path: ReadonlyArray<PropertyKey>
   readonly value: unknown
-  /** Whether the field belongs to an instance of a `Schema.Class`, whose constructor supplies it again. */
-  readonly isOfClass: boolean
+  /** The instance of a `Schema.Class` to which the field belongs, if any. Its constructor supplies the field again. */
+  readonly instance: object | undefined
 }
 
 /**
@@ -42,7 +43,7 @@ const fieldsIn = (issue: SchemaIssue.Issue, path: ExcessField["path"], owner?: u
     case "UnexpectedKey":
       return issue.input === undefined || Predicate.isFunction(issue.input)
         ? []
-        : [{ path, value: issue.input, isOfClass: Predicate.isObject(owner) && Schema.isSchema(owner.constructor) }]
+        : [{ path, value: issue.input, instance: isInstance(owner) ? owner : undefined }]
     case "Pointer":
       return fieldsIn(issue.issue, [...path, ...issue.path], owner)
     case "Encoding":
@@ -58,6 +59,8 @@ const fieldsIn = (issue: SchemaIssue.Issue, path: ExcessField["path"], owner?: u
   }
 }
 
+const isInstance = (value: unknown): value is object => Predicate.isObject(value) && Schema.isSchema(value.constructor)
+
 /** A union counts as the member that has no other issue, and that declares the most fields. */
 const byFit = (one: Found, other: Found): number =>
   Number(one.includes(undefined)) - Number(other.includes(undefined)) || one.length - other.length
@@ -72,7 +75,7 @@ const fieldsInRedacted = (
     content === undefined ? Schema.Unknown : Schema.make<Schema.Codec<unknown>>(content)
   )
   return fieldsOf(parse(Redacted.value(redacted), options)).map(
-    (field) => field && { path: [...outer, ...field.path.slice(-1)], value: field.value, isOfClass: field.isOfClass }
+    (field) => field && { path: [...outer, ...field.path.slice(-1)], value: field.value, instance: field.instance }
   )
 }
 
@@ -85,6 +88,14 @@ export const firstMissing = (
   const summaryOf = ({ path, value }: ExcessField): string => `${String(path.at(-1))} ${hashOf(value)}`
   const computed = new Set(rebuilt.map(summaryOf))
   return fields.find((field) => !computed.has(summaryOf(field)))
+}
+
+/** Whether the constructor of a field's class gives it the same value again, from the other fields as they are now. */
+export const isDerived = (field: ExcessField): boolean => {
+  const [key, instance] = [field.path.at(-1)!, field.instance as Readonly<Record<PropertyKey, unknown>>]
+  const Class = instance.constructor as new (fields: object) => typeof instance
+  const again = Result.try(() => new Class(Struct.omit(instance, [key]))[key])
+  return Result.isSuccess(again) && firstMissing([field], [{ ...field, value: again.success }]) === undefined
 }
 
 /** A value may be a long chain, or link to the whole state. So only this many of its levels count. */

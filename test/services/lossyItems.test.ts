@@ -1,6 +1,7 @@
 /** A strict fold refuses a command or an item that has a field which its schema lacks. */
 import { assert, describe, it } from "@effect/vitest"
 import {
+  BigDecimal,
   Effect,
   HashMap,
   Layer,
@@ -74,6 +75,16 @@ class Ticket extends Schema.Class<Ticket>("Ticket")({ seat: Schema.String }) {
   readonly id = crypto.randomUUID()
 }
 
+class Price extends Schema.Class<Price>("Price")({ net: Schema.BigDecimal }) {
+  readonly twice = BigDecimal.sum(this.net, this.net)
+}
+
+class User extends Schema.Class<User>("User")({
+  email: Schema.String.pipe(Schema.decodeTo(Schema.String, SchemaTransformation.toLowerCase()))
+}) {
+  readonly domain = this.email.split("@")[1]
+}
+
 const finished = Object.assign(new Task({ title: "a" }), { done: true })
 
 const lossy = [
@@ -130,6 +141,16 @@ const Renamed = Schema.Struct({ by: Schema.String }).pipe(
 
 const whole = [
   { name: "a field that its class derives", schema: Task, value: new Task({ title: "a" }) },
+  {
+    name: "a field that is derived from a decimal",
+    schema: Price,
+    value: new Price({ net: BigDecimal.make(150n, 2) })
+  },
+  {
+    name: "a field that is derived from a normalised one",
+    schema: User,
+    value: new User({ email: "ann@Example.org" })
+  },
   { name: "a field that is undefined", schema: Seat, value: { seat: "a", meal: undefined } },
   { name: "a function", schema: Seat, value: { seat: "a", describe: () => "a" } },
   {

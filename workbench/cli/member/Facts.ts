@@ -33,4 +33,6 @@ export interface Folder {
   readonly journals: (Pick<NodeRecord, "hasWrites" | "kind"> & { readonly progress: number }) | undefined
   /** The names of the files with logs of Raft, if there are any. */
   readonly raft: { readonly logs: ReadonlyArray<string>; readonly hasCommands: boolean } | undefined
+  /** A digest of the logs of Raft, if they have commands, and the folder comes from another cluster. */
+  readonly digest?: string | undefined
 }

@@ -1,5 +1,6 @@
 /** Gathers the facts by which `Admission` decides, and keeps the records of a running node up to date. */
-import { Array, Effect, Equal, FileSystem, Option, Semaphore } from "effect"
+import { createHash } from "node:crypto"
+import { Array, Effect, Equal, FileSystem, Option, Semaphore, Stream } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as DataFolder from "../../../src/services/storage/DataFolder.ts"
 import { isDiskFull } from "../../../src/services/storage/FileWrites.ts"
@@ -56,7 +57,9 @@ export const make = Effect.fnUntraced(function* (
     const recorded = yield* recordOf(node)
     const { hasLogs, ...found } = yield* NodeFolder.read(yield* DataFolder.pathOf(directory, node))
     const record = found.record ?? (yield* EarlierReleases.recordOfFolder(cluster, node, found.path, hasLogs))
-    return { node, recorded, folder: { ...found, record }, cluster: { id, size: nodes.length } }
+    const isBrought = found.raft?.hasCommands === true && record?.cluster !== id
+    const digest = isBrought ? yield* digestOf(found.path, found.raft!.logs) : undefined
+    return { node, recorded, folder: { ...found, record, digest }, cluster: { id, size: nodes.length } }
   })
   type Found = Effect.Success<ReturnType<typeof find>>
 
@@ -170,6 +173,16 @@ export const make = Effect.fnUntraced(function* (
 
   return { admit, begin, claim }
 })
+
+/** A digest of the names and the bytes of a folder's logs. */
+const digestOf = Effect.fnUntraced(function* (path: string, logs: ReadonlyArray<string>) {
+  const [fileSystem, hash] = [yield* FileSystem.FileSystem, createHash("sha256")]
+  for (const log of logs.toSorted()) {
+    hash.update(`${log}\n`)
+    yield* Stream.runForEach(fileSystem.stream(`${path}/${log}`), (bytes) => Effect.sync(() => hash.update(bytes)))
+  }
+  return hash.digest("hex")
+}, Effect.mapError(CannotRun.because))
 
 const historyKey = "origins"
 

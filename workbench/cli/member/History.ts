@@ -87,9 +87,14 @@ export const originsOf = ({ raft, record }: Folder): ReadonlyArray<string> => {
   return raft.hasCommands && hasBegunEmpty ? [record.cluster] : record.origins
 }
 
-/** The origin of a restore of this folder. All copies of a backup end with the same start and progress. */
-const asBackup = ({ cluster, folder }: Facts): ReadonlyArray<string> =>
-  (folder.record?.starts.slice(-1) ?? []).map(({ id, progress }) => `${cluster.id} from ${id} at ${progress}`)
+/**
+ * The origins of a restore of this folder. All copies of a backup end with the same start and progress. A copy in which
+ * a start has failed has another last start, but still the same logs.
+ */
+const asBackup = ({ cluster, folder: { digest, record } }: Facts): ReadonlyArray<string> => [
+  ...(record?.starts.slice(-1) ?? []).map(({ id, progress }) => `${cluster.id} from ${id} at ${progress}`),
+  ...(digest === undefined ? [] : [`${cluster.id} from the logs ${digest}`])
+]
 
 const broughtIn = ({ raft, record }: Folder): Brought => ({
   lastStart: record?.starts.at(-1)?.id ?? null,

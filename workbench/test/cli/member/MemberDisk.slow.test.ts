@@ -256,6 +256,21 @@ describe.skipIf(!NatsServer.isInstalled)("a member of a cluster", () => {
     })
   )
 
+  it.live("of Raft is restored although a start in one copy of the backup came to nothing", () =>
+    onServer(function* () {
+      const [{ call, remove, start }, root] = [yield* machine(), yield* temporaryDirectory]
+      const up = (id: string) => start(`node lin-kv --nodes 2 --node ${id} --data-dir ${root}`, id)
+      const nodes = [yield* up("n0"), yield* up("n1")]
+      yield* Effect.all([call(lin.write), ...nodes.map(({ stop }) => stop), remove])
+      rmSync(`${root}/n1`, { recursive: true })
+      cpSync(`${root}/n0`, `${root}/n1`, { recursive: true })
+
+      yield* Effect.andThen((yield* up("n1")).stop, remove)
+      yield* Effect.forEach(["n1", "n0"], up)
+      assert.include(yield* call(lin.read), "77")
+    })
+  )
+
   it.live("of Raft counts an unused folder as empty, and ends a paused node whose history is displaced", () =>
     onServer(function* () {
       const [{ call, remove, start }, root] = [yield* machine(), yield* temporaryDirectory]
