@@ -29,7 +29,8 @@ jobs:
           npm install --no-save --no-audit --no-fund
           effect@latest @effect/platform-node@latest @effect/vitest@latest vitest@latest
       - run: >-
-          npx vitest run --project unit --project exports --project slow --project workbench examples test/protocol
+          npx vitest run --project unit --project exports --project slow --project workbench --project program
+          examples test/protocol workbench/test/cli/http/typedClient
           test/challenges/stepSize test/services/transport test/services/node/slips test/services/node/processPipes
           workbench/test/data/LibraryLog workbench/test/exports/vitest/runners
           workbench/test/exports/vitest/fibers workbench/test/exports/vitest/setup workbench/test/world/time/FiberRuntime
