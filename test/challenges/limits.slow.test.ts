@@ -92,7 +92,7 @@ describe("a counter in one shared key", () => {
       yield* TestClock.adjust("100 millis")
       isError(yield* withTime(add(1_000_000), "100 millis"), 11, "already waiting")
       // Only a silent store makes a node refuse the additions of its peers too.
-      const reply = yield* cluster.ask("n0", { type: "count", delta: 1 })
+      const reply = yield* cluster.askAs("n0", "n0", { type: "count", delta: 1 })
       assert.strictEqual(reply.code, silent === "n1" ? undefined : 11)
       assert.isTrue((yield* withTime(Fiber.join(waiting))).every(({ code }) => code !== 11))
     })
