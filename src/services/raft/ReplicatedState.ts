@@ -47,7 +47,7 @@ export interface ReplicatedState<State, C, A, Id extends string = never> {
    * in between, above all a slow reader, which holds nothing up.
    */
   readonly changes: Stream.Stream<State>
-  /** What this node knows of the cluster now. It needs no message, and never waits. */
+  /** This node's current view of the cluster. It needs no message, and never waits. */
   readonly status: Effect.Effect<Status>
 }
 

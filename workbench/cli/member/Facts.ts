@@ -1,4 +1,4 @@
-/** What a starting node knows of its folder and its cluster. */
+/** The facts about a starting node's folder and its cluster. */
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { NodeRecord } from "./NodeRecord.ts"
 import type { Origins } from "./Origins.ts"

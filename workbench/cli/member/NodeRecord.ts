@@ -5,7 +5,7 @@ import { versioned } from "../../data/versioned.ts"
 /** A `replica` gets its data back from its peers. A folder has the first of these kinds that any journal in it has. */
 export const Kind = Schema.Literals(["raft", "local", "replica"])
 
-/** For each node of Raft, the number of its starts that a folder knows of. */
+/** For each node of Raft, the number of its starts that a folder has recorded. */
 export const Counts = Schema.Record(Schema.String, Schema.Natural)
 export type Counts = typeof Counts.Type
 
