@@ -34,7 +34,7 @@ describe("the gate's reporter", () => {
     assert.include(stdout, "Skipped, unexpectedly: some.test.mjs > needs a tool")
     assert.strictEqual(status, 0)
     assert.isEmpty(failures)
-    assert.match(times, /^\d+ some.test.mjs\n$/)
+    assert.match(times, /^\d+\.\d some.test.mjs\n$/)
   })
 
   it("fails on a skipped test with CI=true", () => {

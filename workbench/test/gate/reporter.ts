@@ -7,6 +7,10 @@ import { appendFileSync } from "node:fs"
 import type { Reporter, SerializedError, TestCase, TestModule } from "vitest/node"
 
 export default class GateReporter implements Reporter {
+  onTestModuleEnd(module: TestModule): void {
+    appendTo("GATE_FILE_TIMES", timeOf(module))
+  }
+
   onTestRunEnd(modules: ReadonlyArray<TestModule>, unhandled: ReadonlyArray<SerializedError>): void {
     // Vitest also skips the tests of a file whose setup has failed.
     const skipped = modules
@@ -28,7 +32,6 @@ export default class GateReporter implements Reporter {
     ].join("")
     process.stdout.write(failures)
     appendTo("GATE_FAILURES", failures)
-    appendTo("GATE_FILE_TIMES", modules.map(timeOf).join(""))
   }
 }
 
@@ -85,5 +88,5 @@ const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`
 /** A line with the seconds that a file took, and its name. */
 const timeOf = (module: TestModule): string => {
   const { collectDuration, duration } = module.diagnostic()
-  return `${Math.round((collectDuration + duration) / 1000)} ${module.relativeModuleId}\n`
+  return `${((collectDuration + duration) / 1000).toFixed(1)} ${module.relativeModuleId}\n`
 }
