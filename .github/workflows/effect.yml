@@ -30,7 +30,7 @@ jobs:
           effect@latest @effect/platform-node@latest @effect/vitest@latest vitest@latest
       - run: >-
           npx vitest run --project unit --project exports --project slow --project workbench --project program
-          examples test/protocol workbench/test/cli/http/typedClient
+          examples test/protocol test/services/codec workbench/test/cli/http/typedClient
           test/challenges/stepSize test/services/transport test/services/node/slips test/services/node/processPipes
           workbench/test/data/LibraryLog workbench/test/exports/vitest/runners
           workbench/test/exports/vitest/fibers workbench/test/exports/vitest/setup workbench/test/world/time/FiberRuntime

@@ -1,7 +1,7 @@
 /** Lets a command with an id take effect once: every later command with that id gets the first result. */
 import { Cause, Effect, Exit, MutableRef, Result, type Schema } from "effect"
 import { isLongerThan } from "../../protocol/JsonText.ts"
-import * as JsonCodec from "../../protocol/JsonCodec.ts"
+import * as JsonCodec from "../codec/JsonCodec.ts"
 import { maxLineLength } from "../../protocol/Limits.ts"
 import { Crash, type RpcError, Timeout } from "../../protocol/RpcError.ts"
 import type { Usage } from "../storage/LogCapacity.ts"

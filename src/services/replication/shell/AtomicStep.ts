@@ -6,7 +6,7 @@
  * If one of the three throws, the state may be inconsistent. No further step is then taken, and each returns `Stop`.
  */
 import { Option } from "effect"
-import type { Written } from "../../../protocol/JsonCodec.ts"
+import type { Written } from "../../codec/JsonCodec.ts"
 import type { TemporarilyUnavailable } from "../../../protocol/RpcError.ts"
 import { ownLog } from "../replica/Common.ts"
 import { nameOf } from "../replica/Logs.ts"

@@ -1,6 +1,6 @@
 /** The codec with which release 0.9.0 wrote commands, items and snapshots. Earlier releases used the schema itself. */
 import { Schema, SchemaAST, SchemaGetter } from "effect"
-import { isPlain } from "../../../src/protocol/JsonText.ts"
+import { isPlain } from "../../../../src/protocol/JsonText.ts"
 
 export const codecOf090 = (schema: Schema.Codec<any, any>): Schema.Codec<any, any> => {
   const extras = extrasOf(SchemaAST.toEncoded(schema.ast), false, new Set())

@@ -1,11 +1,11 @@
 /** Nests schemas at random, and compares with earlier releases. `everySchema.slow.test.ts` compares with Effect. */
 import { assert, describe, it } from "@effect/vitest"
 import { Option, Result, Schema } from "effect"
-import { Json } from "../../src/protocol/Json.ts"
-import * as JsonCodec from "../../src/protocol/JsonCodec.ts"
-import { codecOf090 } from "../support/protocol/codecOf090.ts"
-import { type Generated, generator } from "../support/protocol/generatedSchema.ts"
-import { shown } from "../support/protocol/shown.ts"
+import { Json } from "../../../src/protocol/Json.ts"
+import * as JsonCodec from "../../../src/services/codec/JsonCodec.ts"
+import { codecOf090 } from "../../support/services/codec/codecOf090.ts"
+import { type Generated, generator } from "../../support/services/codec/generatedSchema.ts"
+import { shown } from "../../support/services/codec/shown.ts"
 
 const forAll = (check: (generated: Generated, value: unknown, label: string, other: Generated) => void) => () => {
   const next = generator(process.env["PROPERTY_SEED"] ?? "1")

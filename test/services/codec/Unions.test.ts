@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { HashMap, HashSet, Option, Result, Schema, SchemaTransformation } from "effect"
-import * as JsonCodec from "../../src/protocol/JsonCodec.ts"
+import * as JsonCodec from "../../../src/services/codec/JsonCodec.ts"
 
 type AnySchema = Schema.Codec<any, any>
 

@@ -8,12 +8,12 @@
 import { Cause, Exit, Function, Result, Schema, SchemaAST } from "effect"
 import * as Changes from "./Changes.ts"
 import { isContainer, keysOf, type Path } from "./Changes.ts"
-import { faultOf, isExactJson, isRawNumber } from "./Json.ts"
-import { isLongerThan, isPlain } from "./JsonText.ts"
-import { maxJsonDepth } from "./Limits.ts"
-import { toJson } from "./Payload.ts"
+import { faultOf, isExactJson, isRawNumber } from "../../protocol/Json.ts"
+import { isLongerThan, isPlain } from "../../protocol/JsonText.ts"
+import { maxJsonDepth } from "../../protocol/Limits.ts"
+import { toJson } from "../../protocol/Payload.ts"
 import * as StoredSchema from "./StoredSchema.ts"
-import { explain, renderPath } from "./Text.ts"
+import { explain, renderPath } from "../../protocol/Text.ts"
 import * as Unions from "./Unions.ts"
 
 /** Converts the values of a schema. A failure is a text that names the path and the fault. */

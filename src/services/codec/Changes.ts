@@ -1,6 +1,6 @@
 /** Compares a value with the value that is read back from its JSON. */
 import { Equal, Redacted } from "effect"
-import { isPlain } from "./JsonText.ts"
+import { isPlain } from "../../protocol/JsonText.ts"
 
 export type Path = ReadonlyArray<string | number>
 

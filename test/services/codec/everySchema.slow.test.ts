@@ -4,10 +4,10 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Exit, Result, Schema, SchemaGetter } from "effect"
-import { parseJson } from "../../src/protocol/Json.ts"
-import * as JsonCodec from "../../src/protocol/JsonCodec.ts"
-import * as FoldCodec from "../../src/services/shared/FoldCodec.ts"
-import { shown } from "../support/protocol/shown.ts"
+import { parseJson } from "../../../src/protocol/Json.ts"
+import * as JsonCodec from "../../../src/services/codec/JsonCodec.ts"
+import * as FoldCodec from "../../../src/services/shared/FoldCodec.ts"
+import { shown } from "../../support/services/codec/shown.ts"
 
 type AnySchema = Schema.Codec<any, any>
 

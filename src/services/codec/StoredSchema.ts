@@ -5,7 +5,7 @@
  * Each rule here looks at one node of a schema, so the encoding of a field does not depend on the other fields.
  */
 import { Array, Function, Result, Schema, SchemaAST } from "effect"
-import { toJson } from "./Payload.ts"
+import { toJson } from "../../protocol/Payload.ts"
 
 type AST = SchemaAST.AST
 

@@ -1,13 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Function, HashMap, Layer, Option, Result, Schema, SchemaTransformation } from "effect"
-import { Rpc, Rpcs, TestNode } from "../../src/index.ts"
-import { parseJson } from "../../src/protocol/Json.ts"
-import * as JsonCodec from "../../src/protocol/JsonCodec.ts"
-import { maxJsonDepth } from "../../src/protocol/Limits.ts"
-import { Json } from "../../src/protocol.ts"
-import { Raft } from "../../src/raft.ts"
-import * as FoldCodec from "../../src/services/shared/FoldCodec.ts"
-import { Flush, Replicated, Topology } from "../../src/replication.ts"
+import { Rpc, Rpcs, TestNode } from "../../../src/index.ts"
+import { parseJson } from "../../../src/protocol/Json.ts"
+import * as JsonCodec from "../../../src/services/codec/JsonCodec.ts"
+import { maxJsonDepth } from "../../../src/protocol/Limits.ts"
+import { Json } from "../../../src/protocol.ts"
+import { Raft } from "../../../src/raft.ts"
+import * as FoldCodec from "../../../src/services/shared/FoldCodec.ts"
+import { Flush, Replicated, Topology } from "../../../src/replication.ts"
 
 class Job extends Schema.Class<Job>("Job")({ id: Schema.Int, note: Schema.optional(Schema.String) }) {}
 
