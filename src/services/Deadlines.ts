@@ -25,7 +25,7 @@ export const make: Effect.Effect<Deadlines, never, Scope.Scope> = Effect.gen(fun
   const ownClock = yield* Clock.Clock
   // The `TestClock` adds up floats, so a timer that began at a fraction of a millisecond would miss a whole one.
   const [whole, fractional] = [makeList(ownClock, context, true), makeList(ownClock, context, true)]
-  yield* Effect.addFinalizer(() => Effect.sync(() => [whole, fractional].forEach((list) => list.close())))
+  yield* Effect.addFinalizer(() => Effect.andThen(whole.close, fractional.close))
 
   /** Enters a deadline, and returns the function that removes it. A fiber with another clock gets its own timer. */
   const enter = (fiber: Fiber.Fiber<unknown, unknown>, duration: Duration.Duration, expire: () => void) => {
@@ -82,7 +82,8 @@ export const make: Effect.Effect<Deadlines, never, Scope.Scope> = Effect.gen(fun
 interface List {
   /** Returns the function that removes the deadline. */
   add(deadline: Deadline): () => void
-  close(): void
+  /** Ends the timer, unless a deadline still needs it. */
+  readonly close: Effect.Effect<void>
 }
 
 interface Deadline {
@@ -130,9 +131,11 @@ const makeList = (clock: Clock.Clock, context: Context.Context<never>, keepsTime
       setTimer()
       return () => void (remove(deadline) && setTimer())
     },
-    close: () => {
+    close: Effect.suspend(() => {
       keepsTimer = false
+      const idle = deadlines.length === 0 ? timer?.fiber : undefined
       setTimer()
-    }
+      return idle === undefined ? Effect.void : Fiber.interrupt(idle)
+    })
   }
 }

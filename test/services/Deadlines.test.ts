@@ -60,6 +60,14 @@ const start = Effect.fnUntraced(function* (timed: Timed, wait: typeof Wait.Type)
   return events
 })
 
+/** V8 holds a closure while it compiles that closure in the background, so one collection may not be enough. */
+const survivorsOf = (references: ReadonlyArray<WeakRef<object>>) =>
+  Effect.sync(() => {
+    setFlagsFromString("--expose-gc")
+    runInNewContext("gc")()
+    return references.filter((reference) => reference.deref())
+  }).pipe(Effect.delay(20), Effect.repeat({ until: (survivors) => survivors.length === 0, times: 50 }))
+
 describe.each(["await", "timeoutOrElse"])("Deadlines.%s", (kind) => {
   it.effect.prop(
     "has the results and the times of Effect.timeoutOrElse, even with a wrong wall clock or a closed scope",
@@ -122,14 +130,11 @@ describe.each(["await", "timeoutOrElse"])("Deadlines.%s", (kind) => {
       })
 
       const ended = yield* Effect.replicateEffect(wait, 50)
-      yield* settle
-      setFlagsFromString("--expose-gc")
-      runInNewContext("gc")()
-      assert.isEmpty(ended.filter((deferred) => deferred.deref()))
+      assert.isEmpty(yield* survivorsOf(ended))
       assert.isAtMost(timers.started, 1)
       yield* Scope.close(scope, Exit.void)
       assert.strictEqual(timers.running, 0)
-      yield* wait
+      yield* Effect.andThen(wait, settle)
       assert.strictEqual(timers.running, 0)
     })
   )
