@@ -22,8 +22,6 @@ export interface Strategy extends Guarantees {
   readonly consistencyModels?: ReadonlyArray<ConsistencyModel>
   /** Whether the strategy keeps the flaws of another author's design. If it is invalid, `compare` still succeeds. */
   readonly keepsFlaws?: true
-  /** The flags that replace this strategy, if it is one of {@link Challenge.formerStrategies}. */
-  readonly replacement?: string
   /** Set if the strategy's name ends with a number, as in `hub-300`. A user may give any other positive integer. */
   readonly parameter?: {
     readonly set: (value: number) => Strategy
@@ -39,8 +37,6 @@ export interface Challenge extends Official {
   readonly strategies: { readonly [name: string]: Strategy }
   /** Strategies of other challenges with this workload. They can run here, but are not compared, and may well fail. */
   readonly otherStrategies?: { readonly [name: string]: Strategy }
-  /** Strategies that other flags have replaced. They still run under their names, but are not listed. */
-  readonly formerStrategies?: { readonly [name: string]: Strategy }
 }
 
 /** The name of the default strategy. */
@@ -57,7 +53,7 @@ export const offered = ({ otherStrategies, strategies }: Challenge): Challenge["
  * set to 450. Undefined if the challenge has no such strategy.
  */
 export const findStrategy = (challenge: Challenge, name: string = defaultStrategy(challenge)): Strategy | undefined => {
-  const listed = Object.entries({ ...offered(challenge), ...challenge.formerStrategies })
+  const listed = Object.entries(offered(challenge))
   const exact = listed.find(([other]) => other === name)
   const tuned = listed.find(([other]) => other.replace(trailingNumber, "1") === name.replace(trailingNumber, "1"))
   return exact?.[1] ?? tuned?.[1].parameter?.set(Number(trailingNumber.exec(name)?.[0]))

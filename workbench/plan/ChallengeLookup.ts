@@ -77,10 +77,10 @@ export const choose = Effect.fnUntraced(function* (
   )
 })
 
-/** The level and the folder of a strategy's node. Its remarks also name a strategy that other flags have replaced. */
+/** The level and the folder of a strategy's node. */
 export const disk = (
   { id }: Pick<Challenge, "id">,
-  { levels, name, replacement }: NamedStrategy,
+  { levels, name }: NamedStrategy,
   { dataDir = Option.none(), durability, hasUsualFolder }: DiskFlags
 ): DiskChoice.DiskChoice => {
   const flags = {
@@ -88,9 +88,7 @@ export const disk = (
     durability: Option.getOrUndefined(durability),
     hasUsualFolder
   }
-  const choice = DiskChoice.make({ name: `${id} ${name}`, levels }, flags)
-  const replaced = replacement === undefined ? [] : [`${id} --strategy ${name} is now ${replacement}`]
-  return { ...choice, remarks: [...replaced, ...choice.remarks] }
+  return DiskChoice.make({ name: `${id} ${name}`, levels }, flags)
 }
 
 interface DiskFlags extends Pick<DiskChoice.Flags, "hasUsualFolder"> {

@@ -48,7 +48,7 @@ export interface Details extends ListedRun, WithProgram {
   readonly host: "simulation" | "processes" | "cluster" | null
   /** The findings of a strict check, one sentence each. */
   readonly problems: ReadonlyArray<{ readonly name: string; readonly message: string }>
-  /** The arguments of `glomers test` that repeat the run, without its program; null if they were not stored. */
+  /** The arguments of `glomers test` that repeat the run, without its program; null if no page can repeat it. */
   readonly arguments: ReadonlyArray<string> | null
   readonly files: ReadonlyArray<string>
 }

@@ -59,7 +59,7 @@ const onlyPeersReach = Effect.fnUntraced(function* (layer: NodeProgram.NodeLayer
 })
 
 describe.each(challenges)("the calls and messages between the nodes of $id", (challenge) => {
-  const strategies = withSamples({ strategies: { ...offered(challenge), ...challenge.formerStrategies } })
+  const strategies = withSamples({ strategies: offered(challenge) })
 
   it.effect.each(strategies)("are closed to clients in the strategy %s", ([, { layer }]) =>
     Effect.gen(function* () {

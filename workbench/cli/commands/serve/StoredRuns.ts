@@ -211,10 +211,10 @@ const details = Effect.fn("StoredRuns.details")(function* (root: string, folder:
       onSome: ({ anomalies, warnings }) =>
         [...anomalies, ...warnings].map(({ message, name }) => ({ name, message: `${message}` }))
     }),
-    // Pages cannot start a test of a cluster.
+    // Pages cannot start a test of a cluster, and the strategy of an old run may be gone.
     arguments:
       Option.isSome(plan) && plan.value.nodes.kind !== "cluster" && workloadProblem(plan.value) === undefined
-        ? toArguments(yield* scenarioOf(plan.value))
+        ? yield* Effect.match(scenarioOf(plan.value), { onSuccess: toArguments, onFailure: () => null })
         : null,
     programWords: Option.match(plan, { onNone: () => [], onSome: ({ nodes }) => ProgramFlags.wordsOf(nodes) }),
     files: yield* RunPage.names(folder)

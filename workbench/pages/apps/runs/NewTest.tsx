@@ -49,7 +49,9 @@ export const NewTestPage = (props: Props) => {
   return (
     <Page title={title} problem={problem.value}>
       <h1>{title}</h1>
-      {form?.isUnknown === true && <p>{source} does not say how it was run. Choose a test yourself.</p>}
+      {form?.isUnknown === true && (
+        <p>{source} does not say how it was run, or this server cannot start its nodes. Choose a test yourself.</p>
+      )}
       {form !== undefined && (
         <div class="card">
           <ScenarioForm
