@@ -5,10 +5,11 @@
  * No other fiber reaches the state, so `step` may change it in place, and a caller that is interrupted cannot leave a
  * step half performed. A defect stops the node, because the state may then be inconsistent.
  */
-import { Effect, FiberMap, Queue, type Schedule, type Scope } from "effect"
+import { Effect, Queue, type Schedule, type Scope } from "effect"
 import { nowMillis } from "../Time.ts"
 import { haltOnDefect } from "../shared/Halt.ts"
-import { Timers } from "../Timers.ts"
+import type { Timers } from "../Timers.ts"
+import * as MachineTimers from "./MachineTimers.ts"
 
 export interface Machine<Event> {
   /** Handles events in order until it is interrupted or dies, after which events are dropped. Run it only once. */
@@ -51,9 +52,8 @@ export const make = Effect.fnUntraced(function* <Event>({
   isUrgent,
   maxBatch
 }: Options<Event>): Effect.fn.Return<Machine<Event>, never, Timers | Scope.Scope> {
-  const timers = yield* Timers
   const events = yield* Queue.bounded<Event>(capacity)
-  const running = yield* FiberMap.make<string>()
+  const timers = yield* MachineTimers.make
   const send = (event: Event) => Effect.asVoid(Queue.offer(events, event))
 
   return {
@@ -69,7 +69,7 @@ export const make = Effect.fnUntraced(function* <Event>({
       const next = Effect.flatMap(Queue.takeBetween(events, 1, maxBatch), handle)
       return Effect.forever(onHandled === undefined ? next : Effect.andThen(next, onHandled), {
         disableYield: true
-      }).pipe(Effect.ensuring(Effect.andThen(Queue.shutdown(events), FiberMap.clear(running))), haltOnDefect)
+      }).pipe(Effect.ensuring(Effect.andThen(Queue.shutdown(events), timers.stopAll)), haltOnDefect)
     },
     send,
     offerUnsafe: (event) => {
@@ -79,10 +79,7 @@ export const make = Effect.fnUntraced(function* <Event>({
       }
       return isQueued
     },
-    startTimer: (name, schedule, event) => {
-      const timer = Effect.scoped(Effect.andThen(timers.recur(name, schedule, send(event)), Effect.never))
-      return Effect.asVoid(FiberMap.run(running, name, timer))
-    },
-    stopTimer: (name) => FiberMap.remove(running, name)
+    startTimer: (name, schedule, event) => timers.start(name, schedule, send(event)),
+    stopTimer: timers.stop
   }
 })
