@@ -1,11 +1,10 @@
 /** `npm run bench -- service`: the requests of real clusters with synced disks, over HTTP, beside those of etcd. */
 import { existsSync } from "node:fs"
 import { join } from "node:path"
-import { Array, Console, Effect, Option } from "effect"
+import { Array, Console, Effect, Number, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 import * as Clusters from "./service/Clusters.ts"
 import { type Load, measure, type Speed } from "./service/measure.ts"
-import { summary } from "./Summary.ts"
 
 const writes = { kind: "write", bytes: 8, at: "leader", concurrency: 64 } as const
 
@@ -30,7 +29,7 @@ const flags = {
     Flag.optional,
     Flag.withDescription("Another checkout, after its npm run build and build:lib, to measure in turn with this one")
   ),
-  rounds: Flag.Int("rounds").pipe(Flag.withDefault(5), Flag.withDescription("The number of rounds after the warm-up")),
+  rounds: Flag.Int("rounds").pipe(Flag.withDefault(12), Flag.withDescription("The number of rounds after the warm-up")),
   seconds: Flag.Finite("seconds").pipe(Flag.withDefault(2), Flag.withDescription("The length of a round"))
 }
 
@@ -58,18 +57,12 @@ export const service = Command.make(
         number % 2 === 0 ? round(clusters) : Effect.map(round(clusters.toReversed()), Array.reverse)
       )
       for (const [at, { checkout, name: subject }] of subjects.entries()) {
-        const median = (figure: keyof Speed, digits: number) => {
+        const mean = (figure: keyof Speed, digits: number) => {
           const values = speeds.flatMap((ofRound) => ofRound[at]![figure] ?? [])
-          return values.length === 0 ? "-" : summary(values).median.toFixed(digits)
+          return values.length === 0 ? "-" : (Number.sumAll(values) / values.length).toFixed(digits)
         }
         const elections = terms[at] === undefined ? "-" : clusters[at]!.term()! - terms[at]
-        const figures = [
-          median("rate", 0),
-          median("millis", 2),
-          median("messages", 2),
-          median("cpuMicros", 0),
-          elections
-        ]
+        const figures = [mean("rate", 0), mean("millis", 2), mean("messages", 2), mean("cpuMicros", 0), elections]
         yield* Console.log([name, checkout === "." ? subject : `${subject} of ${checkout}`, ...figures].join(" | "))
       }
     })
