@@ -16,7 +16,7 @@ const cell = (page: string, id: string, column: string) =>
 
 /** The lines that `glomers maelstrom` printed, by challenge. */
 const printed = new Map(
-  read("docs/maelstrom/0.12.0.txt")
+  read("docs/maelstrom/0.13.0.txt")
     .split("\n")
     .map((line) => line.split(/ {2,}/))
     .map(([id, strategy, verdict, cost, median, maximum, , , , share]) => [
@@ -50,9 +50,12 @@ describe.each(Object.entries(official))("Maelstrom's results of challenge %s", (
 describe("the page of results", () => {
   it("gives the shares of the official rates that the runs reached", () => {
     const shares = Object.keys(official).map((id) => parseFloat(printed.get(id)!.share!))
-    const [lowest, next] = shares.toSorted((one, other) => one - other)
-    assert.strictEqual(printed.get("5b")!.share, `${lowest} %`)
-    assert.include(read("docs/maelstrom.md"), `5b reached ${lowest} % of its rate, and the others at least ${next} %`)
+    const [lowest, next, third] = shares.toSorted((one, other) => one - other)
+    assert.deepStrictEqual([printed.get("6b")!.share, printed.get("5b")!.share], [`${lowest} %`, `${next} %`])
+    assert.include(
+      read("docs/maelstrom.md"),
+      `6b reached ${lowest} % of its rate, 5b ${next} %, and the others at least ${third} %`
+    )
   })
 
   it("gives the number of Maelstrom's recorded runs", () => {
