@@ -1,7 +1,7 @@
 /** Follows the manual from the first call of the lock service to its first upgrade, with the packed package. */
 import { spawn } from "node:child_process"
-import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
-import { basename, dirname } from "node:path"
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import { dirname } from "node:path"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
@@ -116,7 +116,7 @@ describe.skipIf(!NatsServer.isInstalled)("the lock service of the manual", () =>
         Math.max(0, ...[...stderr.matchAll(/leads in term (\d+)/g)].map(([, term]) => +term!))
       )
       const leader = terms.indexOf(Math.max(...terms))
-      process.kill(Number.parseInt(basename(globSync(`${cwd}/data/n${leader}/lock.owner/*`)[0]!)), "SIGKILL")
+      process.kill(Number(/starts as process (\d+)/.exec(nodes[leader]!.stderr)![1]), "SIGKILL")
       yield* Effect.andThen(
         until(() => nodes[leader]!.isOver),
         moreWrites
