@@ -4,6 +4,7 @@ import { Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
+import { setFlagsFromString } from "node:v8"
 import * as JudgedTest from "../../../run/JudgedTest.ts"
 import * as Simulation from "../../../run/Simulation.ts"
 import { fixture } from "../../support/world/hosts/processCluster.ts"
@@ -272,6 +273,28 @@ describe("a node in JavaScript", () => {
       assert.include(log.join("\n"), `const ids: string = "$&"\n      ^`)
       assert.include(log.join("\n"), "SyntaxError: Identifier 'ids' has already been declared")
       assert.include(log.join("\n"), `${name}:4`)
+    })
+  )
+
+  it.effect("has its own instance of a library at each start, even after a flag of V8 has changed", () =>
+    Effect.gen(function* () {
+      const program = write({
+        "node.mjs": nodeOf("describe()", 'import { describe } from "./node_modules/library/index.mjs"'),
+        "node_modules/library/index.mjs": `export const describe = async () => {
+          const { state } = await import("./state.mjs")
+          return [++state.calls, import.meta.url.split("/").at(-1), /\\w+\\.mjs:\\d+/.exec(new Error().stack)].join()
+        }`,
+        "node_modules/library/state.mjs": "export const state = { calls: 0 }"
+      })
+      const replies = [yield* ask(program), yield* ask(program)]
+      setFlagsFromString("--expose-gc")
+      replies.push(
+        yield* Effect.ensuring(
+          ask(program),
+          Effect.sync(() => setFlagsFromString("--no-expose-gc"))
+        )
+      )
+      assert.deepStrictEqual(replies, Array(3).fill("1,index.mjs,index.mjs:3"))
     })
   )
 
