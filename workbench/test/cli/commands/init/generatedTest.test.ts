@@ -4,6 +4,7 @@ import { Effect, FileSystem, Path, Queue, Stream } from "effect"
 import { ChildProcess } from "effect/process"
 import { readFileSync } from "node:fs"
 import { runInNewContext } from "node:vm"
+import type { JsonTestResults } from "vitest/node"
 import { challenges } from "../../../../../src/challenges/registry.ts"
 import { testOptions } from "../../../../plan/test-flags/TestFlags.ts"
 import { usualSeed } from "../../../../plan/TestRequest.ts"
@@ -19,10 +20,10 @@ const init = Effect.fnUntraced(function* (id: string, folder: string) {
   return yield* (yield* FileSystem.FileSystem).readFileString(`${folder}/node.test.ts`)
 })
 
-const strategy = (id: string, name: string) => `
-import { findStrategy } from "${root}/src/challenges/Challenge.ts"
-import { find } from "${root}/src/challenges/registry.ts"
-export const layer = findStrategy(find("${id}"), "${name}").layer`
+/** Imports only one strategy, because each simulated node loads all modules of its program again. */
+const strategy = (file: string, layer = "layer") => `
+import * as strategy from "${root}/src/challenges/${file}"
+export const layer = strategy.${layer}`
 
 /** Reads the total and then writes it, so an addition at another node in between is lost. */
 const losesUpdates = `
@@ -117,29 +118,68 @@ export const layer = KeyValue.toLayer(Effect.gen(function* () {
 /** The package's manifest, with entries that lead to the sources of this checkout. */
 const manifest = readFileSync(`${root}/package.json`, "utf8").replaceAll(/"\.\/lib\/([^"]*)\.js"/g, '"./$1.ts"')
 
-/** Writes a new project in which these files are replaced, and returns its folder. */
-const project = Effect.fnUntraced(function* (id: string, files: Record<string, string>) {
+/** A new project of a challenge, with files that are added or replaced. */
+interface Project {
+  readonly id: string
+  readonly files: Record<string, string>
+  /** Options that replace those of the generated test, to make its run smaller. */
+  readonly options?: object
+}
+
+const write = Effect.fnUntraced(function* (folder: string, { files, id, options }: Project) {
   const fileSystem = yield* FileSystem.FileSystem
-  const folder = yield* temporaryDirectory
-  yield* init(id, folder)
+  const test = yield* init(id, folder)
+  const changed = options === undefined ? test : test.replace(/\n\}\)\n$/, `,\n...${JSON.stringify(options)}$&`)
+  for (const [name, text] of Object.entries({ "node.test.ts": changed, ...files })) {
+    yield* fileSystem.writeFileString(`${folder}/${name}`, text)
+  }
+})
+
+const linkPackages = Effect.fnUntraced(function* (folder: string) {
+  const fileSystem = yield* FileSystem.FileSystem
   yield* fileSystem.makeDirectory(`${folder}/node_modules/glomers`, { recursive: true })
+  yield* fileSystem.writeFileString(`${folder}/node_modules/glomers/package.json`, manifest)
   for (const name of ["src", "workbench"]) {
     yield* fileSystem.symlink(`${root}/${name}`, `${folder}/node_modules/glomers/${name}`)
   }
   for (const name of ["effect", "@effect", "@types", "vitest"]) {
     yield* fileSystem.symlink(`${root}/node_modules/${name}`, `${folder}/node_modules/${name}`)
   }
-  for (const [name, text] of Object.entries({ ...files, "node_modules/glomers/package.json": manifest })) {
-    yield* fileSystem.writeFileString(`${folder}/${name}`, text)
-  }
+})
+
+/** Writes a new project in which these files are replaced, and returns its folder. */
+const project = Effect.fnUntraced(function* (id: string, files: Record<string, string>) {
+  const folder = yield* temporaryDirectory
+  yield* write(folder, { id, files })
+  yield* linkPackages(folder)
   return folder
 })
 
 const vitest = `${root}/node_modules/.bin/vitest`
 
 /** Runs the tests of a project, and returns their output. */
-const npmTest = (folder: string, env = {}) =>
-  Effect.map(ending({ NO_COLOR: "1", ...env }, folder, vitest, "run"), ({ output }) => output)
+const npmTest = (folder: string, ...flags: ReadonlyArray<string>) =>
+  Effect.map(ending({ NO_COLOR: "1" }, folder, vitest, "run", ...flags), ({ output }) => output)
+
+/**
+ * Runs the tests of several projects in one Vitest, because loading the package takes longer than most of these tests.
+ * Returns the working directory, the whole output, and each project with the messages of its failed tests.
+ */
+const testTogether = Effect.fnUntraced(function* <P extends Project>(projects: ReadonlyArray<P>) {
+  const folder = yield* temporaryDirectory
+  yield* linkPackages(folder)
+  yield* Effect.forEach(projects, (each, index) => write(`${folder}/${index}`, each))
+  const shared = "--config 0/vitest.config.mjs --no-isolate --maxWorkers 1"
+  const reporters = "--reporter default --reporter json --outputFile results.json"
+  const output = yield* npmTest(folder, ...`${shared} ${reporters}`.split(" "))
+  const { testResults }: JsonTestResults = JSON.parse(readFileSync(`${folder}/results.json`, "utf8"))
+  const tested = projects.map((each, index) => {
+    const { assertionResults } = testResults.find(({ name }) => name.endsWith(`/${index}/node.test.ts`))!
+    assert.isNotEmpty(assertionResults, output)
+    return { ...each, failures: assertionResults.flatMap(({ failureMessages }) => failureMessages ?? []) }
+  })
+  return { folder, output, tested }
+})
 
 layer(NodeServices.layer, { excludeTestServices: true })("the test of a new project in TypeScript", (it) => {
   const heavy = new Set(["2", "3d", "3e", "5a", "5b", "5c", "6a", "6b", "6c", "append", "append-available"])
@@ -167,7 +207,10 @@ layer(NodeServices.layer, { excludeTestServices: true })("the test of a new proj
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* project("3c", { "node.ts": sendsOnce })
-      const [, report] = /^All of it: (.*)/m.exec(yield* npmTest(folder))!
+      const printed = yield* npmTest(folder)
+      assert.include(printed, " is not valid\n  lost: ")
+      assert.match(printed, /Tests +1 failed \(1\)/)
+      const [, report] = /^All of it: (.*)/m.exec(printed)!
       const flags = ["--bin", "./main.ts", "--simulated", "--no-shrink", "--json"]
       const { output } = yield* ending({}, folder, inject("executable"), "test", "3c", ...flags)
       assert.include(output, '"valid":false')
@@ -180,18 +223,32 @@ layer(NodeServices.layer, { excludeTestServices: true })("the test of a new proj
     })
   )
 
-  it.effect.each([
-    { id: "2", does: "counts in its module", node: countsInModule, finds: "duplicated: " },
-    { id: "4", does: "loses updates", node: losesUpdates, finds: "final-read-unacceptable: " },
-    { id: "5b", does: "numbers each poll from 0", node: pollsFromZero, finds: "duplicate: " },
-    { id: "6b", does: "is not totally available", node: strategy("6b", "raft"), finds: "unavailable: " },
-    { id: "3d", does: "is over a limit", node: strategy("3d", "flood"), finds: "limit: median latency (ms) is 4" },
-    { id: "3d", does: "is untouched, and begins with the lost values", node: undefined, finds: "lost: " }
-  ])("fails a node of $id that $does", ({ finds, id, node }) =>
+  it.effect("fails wrong nodes, and begins with their main problem", () =>
     Effect.gen(function* () {
-      const output = yield* npmTest(yield* project(id, node === undefined ? {} : { "node.ts": node }))
-      assert.include(output, ` is not valid\n  ${finds}`)
-      assert.match(output, /Tests +1 failed \(1\)/)
+      const cases = [
+        { id: "2", files: { "node.ts": countsInModule }, finds: "duplicated: " },
+        { id: "4", files: { "node.ts": losesUpdates }, finds: "final-read-unacceptable: " },
+        { id: "5b", files: { "node.ts": pollsFromZero }, finds: "duplicate: " },
+        {
+          id: "6b",
+          files: { "node.ts": strategy("6-transactions/alternatives/raft.ts") },
+          options: { rate: 50 },
+          finds: "unavailable: "
+        },
+        {
+          id: "3d",
+          files: { "node.ts": strategy("3-broadcast/other-authors/flood.ts") },
+          options: { timeLimit: "3 seconds" },
+          finds: "limit: median latency (ms) is 4"
+        },
+        // The untouched node also misses limits.
+        { id: "3d", files: {}, options: { nodeCount: 3, timeLimit: "3 seconds" }, finds: "lost: " }
+      ]
+      const { output, tested } = yield* testTogether(cases)
+      for (const { failures, finds, id } of tested) {
+        assert.include(failures.join("\n"), ` is not valid\n  ${finds}`, `${id}\n${failures.join("\n")}`)
+      }
+      assert.match(output, /Tests +6 failed \(6\)/)
     })
   )
 
@@ -204,34 +261,39 @@ layer(NodeServices.layer, { excludeTestServices: true })("the test of a new proj
     })
   )
 
-  it.effect.each([
-    { id: "4", does: "is the default", node: strategy("4", "per-node") },
-    { id: "lin-kv", does: "refuses its first requests", node: startsLate }
-  ])("passes a right node of $id that $does, without a warning", ({ id, node }) =>
+  it.effect("passes the default of 4, and a node of lin-kv that refuses its first requests, without a warning", () =>
     Effect.gen(function* () {
-      const output = yield* npmTest(yield* project(id, { "node.ts": node }))
-      assert.match(output, /Tests +1 passed \(1\)/)
+      const { output } = yield* testTogether([
+        { id: "4", files: { "node.ts": strategy("4-counter/perNode.ts", 'layer("grow-only")') } },
+        { id: "lin-kv", files: { "node.ts": startsLate } }
+      ])
+      assert.match(output, /Tests +2 passed \(2\)/)
       assert.notInclude(output, "Warning")
     })
   )
 
-  it.effect.each([
-    { handler: 'Effect.sync(() => console.log("written"))', isNamed: true },
-    { handler: 'Effect.log("written")', isNamed: true },
-    { handler: "Effect.void", isNamed: false }
-  ])("names the nodes' output in a failure only if there is some: $handler", ({ handler, isNamed }) =>
+  it.effect("names the nodes' output in a failure only if there is some", () =>
     Effect.gen(function* () {
-      const node = `
-        import { Effect } from "effect"
-        import { Echo } from "glomers/protocol"
-        export const layer = Echo.toLayer({ echo: () => Effect.as(${handler}, { echo: "wrong" }) })`
-      const folder = yield* project("1", { "node.ts": node })
-      const output = yield* npmTest(folder)
-      assert.include(output, " is not valid\n")
-      const logs = /^The nodes' output: (.*)/m.exec(output)?.[1]
-      assert.strictEqual(logs !== undefined, isNamed, output)
-      if (logs !== undefined) {
-        assert.include(readFileSync((yield* Path.Path).resolve(folder, logs, "n0.log"), "utf8"), "written")
+      const cases = [
+        { handler: 'Effect.sync(() => console.log("written"))', isNamed: true },
+        { handler: 'Effect.log("written")', isNamed: true },
+        { handler: "Effect.void", isNamed: false }
+      ].map(({ handler, isNamed }) => {
+        const node = `
+          import { Effect } from "effect"
+          import { Echo } from "glomers/protocol"
+          export const layer = Echo.toLayer({ echo: () => Effect.as(${handler}, { echo: "wrong" }) })`
+        return { id: "1", files: { "node.ts": node }, isNamed }
+      })
+      const { folder, tested } = yield* testTogether(cases)
+      for (const { failures, isNamed } of tested) {
+        const failure = failures.join("\n")
+        assert.include(failure, " is not valid\n")
+        const logs = /^The nodes' output: (.*)/m.exec(failure)?.[1]
+        assert.strictEqual(logs !== undefined, isNamed, failure)
+        if (logs !== undefined) {
+          assert.include(readFileSync((yield* Path.Path).resolve(folder, logs, "n0.log"), "utf8"), "written")
+        }
       }
     })
   )
@@ -287,16 +349,17 @@ layer(NodeServices.layer, { excludeTestServices: true })("the simulated test of 
     .replace(/return (\{ total: total \+ delta.*\})/, "return totals.write(node.id, $1)")
   const seeds = Array.from({ length: Number(/seeds: (\d+)/.exec(test)![1]) }, (_, index) => String(index + 1))
 
-  it.effect.each([
-    { does: "loses updates", node: losesUpdates },
-    { does: "loses updates within a node", node: racesWithItself },
-    { does: "trusts old values", node: counter.replace("yield* add(0)", "") }
-  ])("fails a counter that $does, with each of its seeds", ({ node }) =>
+  it.effect("fails counters that lose updates or trust old values, with each of its seeds", () =>
     Effect.gen(function* () {
-      const folder = yield* project("4", { "counter.ts": node, "node.test.ts": test })
-      for (const seed of seeds) {
-        const output = yield* npmTest(folder, { GLOMERS_SEED: seed })
-        assert.include(output, `seed ${seed} is not valid\n  final-read-unacceptable: `)
+      const trustsOldValues = counter.replace("yield* add(0)", "")
+      const cases = Object.entries({ losesUpdates, racesWithItself, trustsOldValues }).flatMap(([name, node]) =>
+        seeds.map((seed) => {
+          const files = { "counter.ts": node, "node.test.ts": test.replace(/seeds: \d+/, `seeds: [${seed}]`) }
+          return { id: "4", files, name, seed }
+        })
+      )
+      for (const { failures, name, seed } of (yield* testTogether(cases)).tested) {
+        assert.include(failures.join("\n"), `seed ${seed} is not valid\n  final-read-unacceptable: `, name)
       }
     })
   )
