@@ -2,8 +2,9 @@ import { assert } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import { describeProgram } from "../support/cli/Bundle.ts"
 import { maelstrom } from "../support/cli/commands/maelstrom/standIn.ts"
+import { invoke } from "../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../support/cli/Printed.ts"
-import { run } from "../support/cli/Process.ts"
+import { withoutThreads } from "../support/cli/withoutThreads.ts"
 import { programNamed } from "../support/nodes/programs.ts"
 
 const notesIn = (stdout: string) => stdout.match(/(?<=^ {2}note: )--[\w-]+/gm) ?? []
@@ -45,7 +46,7 @@ describeProgram("a failure", (it) => {
         ["test", ...flags.split(" "), ...others],
         ["check", `${store}/latest`]
       ]) {
-        const ending = yield* run(args)
+        const ending = yield* withoutThreads(store)(invoke(args))
         assert.deepStrictEqual([ending.code, notesIn(ending.stdout)], [1, names], ending.stdout)
       }
     })
@@ -67,7 +68,8 @@ describeProgram("a failure", (it) => {
       const bin = `${store}/node.mjs`
       yield* (yield* FileSystem.FileSystem).writeFileString(bin, readsLate)
       const others = ["--node-count", "2", "--time-limit", "60", "--simulated", "--no-shrink", "--out", store]
-      const { code, stdout } = yield* run(["test", ...flags.split(" "), "--bin", bin, ...others])
+      const args = ["test", ...flags.split(" "), "--bin", bin, ...others]
+      const { code, stdout } = yield* withoutThreads(store)(invoke(args))
       assert.include(stdout, "No read was answered in time")
       assert.deepStrictEqual([code, notesIn(stdout)], [1, names], stdout)
     })

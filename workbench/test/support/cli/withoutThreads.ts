@@ -2,11 +2,13 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, type SubscriptionRef } from "effect"
 import * as TestRun from "../../../cli/testing/TestRun.ts"
+import { withPrograms } from "../../../cli/testing/withPrograms.ts"
+import { explorePlan } from "../../../search/explorePlan.ts"
 import { silenceOf } from "../../../search/silenceOf.ts"
 import * as ThreadPool from "../../../cli/threads/ThreadPool.ts"
 import type { Progress } from "../../../run/TestProgram.ts"
 
-const unsupported = () => Effect.die("only single runs are made without threads")
+const unsupported = () => Effect.die("only single runs and explorations are made without threads")
 
 /**
  * `directory` replaces the folder `store`, which is relative to the working directory. `watched` receives the progress
@@ -21,7 +23,8 @@ export const withoutThreads = (directory: string, watched?: SubscriptionRef.Subs
           Effect.provide(NodeServices.layer)
         ),
       count: unsupported,
-      explore: unsupported,
+      explore: (plan, bounds, progress) =>
+        withPrograms({})(explorePlan(plan, bounds, progress)).pipe(Effect.provide(NodeServices.layer)),
       future: unsupported,
       silence: (plan) => Effect.provide(silenceOf(plan), NodeServices.layer),
       page: unsupported

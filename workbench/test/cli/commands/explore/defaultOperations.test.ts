@@ -1,11 +1,12 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, inject, it, layer } from "@effect/vitest"
+import { assert, it, layer } from "@effect/vitest"
 import { Effect } from "effect"
 import { find } from "../../../../../src/challenges/registry.ts"
 import { workloadNames } from "../../../../workloads/Workloads.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { withoutThreads } from "../../../support/cli/withoutThreads.ts"
 import { programNamed } from "../../../support/nodes/programs.ts"
-import { ending } from "../../../support/Sources.ts"
 
 const cases = [
   { id: "1", mistake: "echoes-a-constant", finds: "wrong-echo" },
@@ -21,18 +22,22 @@ const cases = [
   { id: "lin-kv", mistake: "keeps-its-registers", finds: "wrong-refusal" }
 ]
 
+/** Explores a challenge with a node that makes this mistake, and asserts that the output names this anomaly. */
+const assertFound = Effect.fnUntraced(function* (anomaly: string, mistake: string, args: ReadonlyArray<string>) {
+  const out = yield* temporaryDirectory
+  const command = ["explore", ...args, "--out", out, "--bin", programNamed("simplest"), "--", mistake]
+  const { code, stderr, stdout } = yield* withoutThreads(out)(invoke(command))
+  assert.strictEqual(code, 1, stdout + stderr)
+  assert.include(stdout, `\n  ${anomaly}: `)
+})
+
 it("every workload has a planted mistake for explore", () => {
   assert.sameMembers([...new Set(cases.map(({ id }) => find(id)!.workload))], [...workloadNames])
 })
 
 layer(NodeServices.layer, { excludeTestServices: true })("the default operations of glomers explore", (it) => {
   it.effect.each(cases)("show in $id a node that $mistake", ({ finds, id, mistake }) =>
-    Effect.gen(function* () {
-      const args = ["explore", id, "--bin", programNamed("simplest"), "--", mistake]
-      const { code, output } = yield* ending({}, yield* temporaryDirectory, inject("executable"), ...args)
-      assert.strictEqual(code, 1, output)
-      assert.include(output, `\n  ${finds}: `)
-    })
+    assertFound(finds, mistake, [id])
   )
 
   it.effect.each(
@@ -40,12 +45,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the default operations
       ["0", "1", "2"].map((seed) => ({ mistake, seed }))
     )
   )("show with seed $seed the race of a counter that $mistake", ({ mistake, seed }) =>
-    Effect.gen(function* () {
-      const args = ["explore", "4", "--seed", seed, "--bin", programNamed("simplest"), "--", mistake]
-      const { code, output } = yield* ending({}, yield* temporaryDirectory, inject("executable"), ...args)
-      assert.strictEqual(code, 1, output)
-      assert.include(output, "\n  final-read-unacceptable: ")
-    })
+    assertFound("final-read-unacceptable", mistake, ["4", "--seed", seed])
   )
 })
 
@@ -56,12 +56,6 @@ layer(NodeServices.layer, { excludeTestServices: true })("three operations more 
     { nodes: 3, mistake: "takes-the-total-for-its-share" },
     { nodes: 3, mistake: "skips-the-third-node" }
   ])("show with $nodes nodes a counter that $mistake", ({ mistake, nodes }) =>
-    Effect.gen(function* () {
-      const size = ["--nodes", `${nodes}`, "--operations", `${nodes + 3}`, "--waits", "0"]
-      const args = ["explore", "4", ...size, "--bin", programNamed("simplest"), "--", mistake]
-      const { code, output } = yield* ending({}, yield* temporaryDirectory, inject("executable"), ...args)
-      assert.strictEqual(code, 1, output)
-      assert.include(output, "\n  final-read-unacceptable: ")
-    })
+    assertFound("final-read-unacceptable", mistake, `4 --nodes ${nodes} --operations ${nodes + 3} --waits 0`.split(" "))
   )
 })
