@@ -47,7 +47,7 @@ describeProgram("a node that exhausts its memory only in a smaller test", (it) =
 
   it.effect("ends no other run of a pool, and still has no verdict in 3a, whose own cluster is that small", () =>
     Effect.gen(function* () {
-      const args = ["test", "all", "--time-limit", "2", "--json", ...nodeIn(yield* temporaryDirectory)]
+      const args = ["test", "all", "--time-limit", "2", "--rate", "10", "--json", ...nodeIn(yield* temporaryDirectory)]
       const { code, stderr, stdout } = yield* run(args, smallHeap)
       assert.strictEqual(code, 1, stderr)
       const challengesWith = (has) => parsed(stdout).flatMap((report) => (has(report) ? report.challenge : []))

@@ -4,9 +4,7 @@
 // `glomers test 3b --time-limit 2` finds lost.
 import { me, send, serve } from "../serve.mjs"
 
-const keep = { buffers: () => new Uint8Array(1e6).fill(1), arrays: () => Array.from({ length: 1e5 }, () => 0.5) }[
-  process.argv[2]
-]
+const keep = { buffers: () => new Uint8Array(1e6).fill(1), arrays: () => Array(1e5).fill(0.5) }[process.argv[2]]
 const drawPeer = () => {
   const kept = []
   for (;;) {
