@@ -33,7 +33,7 @@ const workload: AnyWorkload = {
  */
 const visible = [
   ["a read from a stale leader", "fits nowhere", 5],
-  ["a log that is not truncated on conflict", "fits nowhere", 37],
+  ["a log that is not truncated on conflict", "fits nowhere", 10],
   ["an answer before commit", "Broken invariant: a committed entry is never replaced", 5]
 ] as const
 
