@@ -6,9 +6,9 @@ describe("a log", () => {
   it.effect.each(reactions)(
     "keeps its acknowledged records through any two faults of the disk, if its node then %s",
     (reaction) =>
-      Effect.map(explore({ steps: ["checkpoint", "write"] }, reaction, 2), ({ failures, runs }) => {
-        assert.deepStrictEqual(failures.slice(0, 5), [], `${failures.length} of ${runs} runs fail`)
-        assert.isAbove(runs, 5000)
+      Effect.map(explore({ steps: ["checkpoint", "write"] }, reaction, 2), ({ failures, series }) => {
+        assert.deepStrictEqual(failures.slice(0, 5), [], `${failures.length} runs fail`)
+        assert.isAbove(series, 5000)
       })
   )
 })

@@ -22,9 +22,9 @@ describe.each(Record.toEntries(lives))("%s", (_, life) => {
   it.effect.each(reactions)(
     "keeps its acknowledged records through any fault of the disk, if its node then %s",
     (reaction) =>
-      Effect.map(explore(life, reaction, 1), ({ failures, runs }) => {
-        assert.deepStrictEqual(failures.slice(0, 5), [], `${failures.length} of ${runs} runs fail`)
-        assert.isAbove(runs, 100)
+      Effect.map(explore(life, reaction, 1), ({ failures, series }) => {
+        assert.deepStrictEqual(failures.slice(0, 5), [], `${failures.length} runs fail`)
+        assert.isAbove(series, 100)
       })
   )
 })

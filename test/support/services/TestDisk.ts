@@ -20,6 +20,8 @@ export interface TestDisk {
   read(name: string): string
   /** The text of all files. */
   readAll(): string
+  /** The names, the cache, the platter and the capacity, as a text that is equal for disks in the same state. */
+  state(): string
   /** Stores a file, as an earlier release might have left it. */
   write(name: string, content: string | Uint8Array): void
   /** Removes a file, as an operator might. */
@@ -132,6 +134,12 @@ export const make = (): TestDisk => {
     inject: (next) => void (faultOf = next),
     read: (name) => current.files.get(`${folder}/${name}`)?.cache.toString() ?? "",
     readAll: () => Array.from(current.files.values(), ({ cache }) => cache.toString()).join(""),
+    state: () => {
+      // One file can have different names in the cache and on the platter.
+      const all = [...new Set([...current.files.values(), ...current.listed.values()])]
+      const names = (files: Files) => Array.from(files, ([path, file]) => [path, all.indexOf(file)])
+      return JSON.stringify([names(current.files), names(current.listed), all.map(CachedFile.state), capacity])
+    },
     write: (name, content) => {
       const file = CachedFile.of(Buffer.from(content))
       current.files.set(`${folder}/${name}`, file)

@@ -34,6 +34,10 @@ export const sync = (file: CachedFile, share: Share): void => {
   Object.assign(file, { platter: written.reduce(changed, file.platter), dirty: [] })
 }
 
+/** A text that is equal for files in the same state. */
+export const state = ({ cache, dirty, platter }: CachedFile): string =>
+  [cache.toHex(), platter.toHex(), ...dirty.map(({ at, bytes, size }) => `${at},${bytes.toHex()},${size}`)].join(" ")
+
 const change = (file: CachedFile, next: Change): void =>
   void Object.assign(file, { cache: changed(file.cache, next), dirty: [...file.dirty, next] })
 

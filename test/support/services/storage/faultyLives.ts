@@ -32,27 +32,44 @@ export type Reaction = "goes on" | Ending
 export const reactions: ReadonlyArray<Reaction> = ["goes on", ...Record.keys(endings)]
 
 /**
- * Tries every series of up to `maxFaults` faults. Returns the number of runs, and a description of each run in which
- * the log broke a promise.
+ * Covers every series of up to `maxFaults` faults. Returns the number of these series, and a description of each run in
+ * which the log broke a promise.
+ *
+ * Many faults leave the same disk behind, and a node that starts remembers nothing else. So a run ends after its last
+ * fault as soon as its node starts in a state that an earlier run has reached. That run had no more faults, so it has
+ * tested the rest of the life with every further fault.
  */
 export const explore = Effect.fnUntraced(
   function* (life: Life, reaction: Reaction, maxFaults: number) {
     const plans: Array<Plan> = [new Map()]
     const failures: Array<string> = []
+    /** The operations that follow each known state of a start. */
+    const following = new Map<string, ReadonlyArray<TestDisk.Operation>>()
+    let coveredSeries = 0
     // The loop also visits the plans that it adds.
     for (const plan of plans) {
       const machine = makeMachine(plan)
-      const exit = yield* Effect.exit(live(life, reaction, machine))
+      const { operations } = machine
+      const lastFault = Math.max(-1, ...plan.keys())
+      const starts = new Map<string, number>()
+      const isKnown = (state: string) =>
+        operations.length > lastFault && (starts.set(state, operations.length), following.has(state))
+      const exit = yield* Effect.exit(live(life, reaction, machine, isKnown))
       if (Exit.isFailure(exit)) {
-        const met = Array.from(plan, ([at, fault]) => `operation ${at} (${machine.operations[at]}) ${fault}`)
+        const met = Array.from(plan, ([at, fault]) => `operation ${at} (${operations[at]}) ${fault}`)
         failures.push(`${met.join(", and ")}: ${Cause.squash(exit.cause)}`)
-      } else if (plan.size < maxFaults) {
-        for (const [at, operation] of [...machine.operations.entries()].slice(Math.max(-1, ...plan.keys()) + 1)) {
+        continue
+      }
+      const skipped = following.get([...starts.keys()].at(-1) ?? "") ?? []
+      starts.forEach((at, state) => following.set(state, [...operations.slice(at), ...skipped]))
+      if (plan.size < maxFaults) {
+        coveredSeries += skipped.flatMap(faultsOf).length
+        for (const [at, operation] of [...operations.entries()].slice(lastFault + 1)) {
           plans.push(...faultsOf(operation).map((fault) => new Map(plan).set(at, fault)))
         }
       }
     }
-    return { runs: plans.length, failures }
+    return { series: plans.length + coveredSeries, failures }
   },
   Effect.provide(Logger.layer([]))
 )
@@ -122,88 +139,103 @@ const makeMachine = (plan: Plan) => {
     }
     return { ...met, exit: met.kill ? Exit.interrupt() : exit }
   })
-  return { disk, operations, attempt }
+  return { disk, operations, failing, attempt }
 }
 
 const recordsIn = (bytes: Uint8Array) => Effect.map(Effect.fromResult(readLog(bytes)), ({ records }) => records)
 
-/** Runs one life, and fails with the first promise that the log breaks. */
-const live = Effect.fnUntraced(function* (
-  { steps, stored }: Life,
-  reaction: Reaction,
-  { attempt, disk }: ReturnType<typeof makeMachine>
-) {
-  /** An upgrade writes a second file, so that start needs room, and fails if the file is removed. */
-  const needsUpgrade = () => stored !== undefined && !disk.read("items.log").includes(LogFormat.header)
-  /** The records that the node has, of which the first `acknowledged` must survive. */
-  let records = yield* recordsIn(stored ?? Buffer.alloc(0))
-  let acknowledged = records.length
-  let last = records.length
+const knownState = Symbol("the node starts in a known state")
 
-  const check = (found: ReadonlyArray<Schema.Json>) =>
-    found.length >= acknowledged && found.every((record, at) => record === records[at])
-      ? Effect.void
-      : Effect.fail(`its file has [${found}] of [${records}], of which ${acknowledged} are acknowledged`)
+/** Runs one life until it ends or a start has a known state. Fails with the first promise that the log breaks. */
+const live = Effect.fnUntraced(
+  function* (
+    { steps, stored }: Life,
+    reaction: Reaction,
+    { attempt, disk, failing }: ReturnType<typeof makeMachine>,
+    isKnown: (state: string) => boolean
+  ) {
+    /** An upgrade writes a second file, so that start needs room, and fails if the file is removed. */
+    const needsUpgrade = () => stored !== undefined && !disk.read("items.log").includes(LogFormat.header)
+    /** The records that the node has, of which the first `acknowledged` must survive. */
+    let records = yield* recordsIn(stored ?? Buffer.alloc(0))
+    let acknowledged = records.length
+    let last = records.length
+    let stepsBegun = 0
 
-  const end = (scope: Scope.Closeable, how: Reaction) => {
-    endings[how === "goes on" ? "stops" : how](disk)
-    return Effect.exit(Scope.close(scope, Exit.void))
-  }
+    const check = (found: ReadonlyArray<Schema.Json>) =>
+      found.length >= acknowledged && found.every((record, at) => record === records[at])
+        ? Effect.void
+        : Effect.fail(`its file has [${found}] of [${records}], of which ${acknowledged} are acknowledged`)
 
-  const start = Effect.gen(function* () {
-    for (let refusals = 0; ; refusals++) {
-      const scope = yield* Scope.make()
-      const open = Storage.use((storage) => storage.open("items", Schema.Int))
-      const { error, exit } = yield* attempt(open.pipe(Scope.provide(scope), Effect.provide(disk.storage())))
+    const end = (scope: Scope.Closeable, how: Reaction) => {
+      endings[how === "goes on" ? "stops" : how](disk)
+      return Effect.exit(Scope.close(scope, Exit.void))
+    }
+
+    const start = Effect.gen(function* () {
+      for (let refusals = 0; ; refusals++) {
+        if (isKnown(JSON.stringify([disk.state(), [...failing], records, acknowledged, last, stepsBegun, refusals]))) {
+          return yield* Effect.fail(knownState)
+        }
+        const scope = yield* Scope.make()
+        const open = Storage.use((storage) => storage.open("items", Schema.Int))
+        const { error, exit } = yield* attempt(open.pipe(Scope.provide(scope), Effect.provide(disk.storage())))
+        if (Exit.isSuccess(exit)) {
+          const { log, recovered } = exit.value
+          yield* check(recovered)
+          // A node may show the records that it has recovered, so they must survive too.
+          records = recovered
+          acknowledged = records.length
+          return { log, scope }
+        }
+        if (refusals === 10 || !(error || needsUpgrade())) {
+          return yield* Effect.fail(`it refuses to start: ${Cause.squash(exit.cause)}`)
+        }
+        yield* end(scope, reaction)
+      }
+    })
+
+    if (stored !== undefined) {
+      disk.write("items.log", stored)
+    }
+    let node = yield* start
+    const restart = Effect.fnUntraced(function* (how: Reaction) {
+      yield* end(node.scope, how)
+      node = yield* start
+    })
+
+    /** As in a fold, a checkpoint covers a record that was not synced. Returns whether the record is acknowledged. */
+    const add = Effect.fnUntraced(function* (step: "write" | "checkpoint") {
+      records = [...records, ++last]
+      node.log.append(last)
+      const stores = step === "write" ? node.log.sync : node.log.replace(records as ReadonlyArray<number>)
+      const { exit, kill, newFault } = yield* attempt(stores)
       if (Exit.isSuccess(exit)) {
-        const { log, recovered } = exit.value
-        yield* check(recovered)
-        // A node may show the records that it has recovered, so they must survive too.
-        records = recovered
         acknowledged = records.length
-        return { log, scope }
+        // A later checkpoint or power failure could hide that a record went to the wrong file.
+        yield* check(yield* recordsIn(Buffer.from(disk.read("items.log"))))
       }
-      if (refusals === 10 || !(error || needsUpgrade())) {
-        return yield* Effect.fail(`it refuses to start: ${Cause.squash(exit.cause)}`)
+      if (kill || (newFault && reaction !== "goes on")) {
+        yield* restart(reaction)
       }
-      yield* end(scope, reaction)
-    }
-  })
+      return Exit.isSuccess(exit)
+    })
 
-  if (stored !== undefined) {
-    disk.write("items.log", stored)
-  }
-  let node = yield* start
-  const restart = Effect.fnUntraced(function* (how: Reaction) {
-    yield* end(node.scope, how)
-    node = yield* start
-  })
-
-  /** As in a fold, a checkpoint covers a record that was not synced. Returns whether the record is acknowledged. */
-  const add = Effect.fnUntraced(function* (step: "write" | "checkpoint") {
-    records = [...records, ++last]
-    node.log.append(last)
-    const stores = step === "write" ? node.log.sync : node.log.replace(records as ReadonlyArray<number>)
-    const { exit, kill, newFault } = yield* attempt(stores)
-    if (Exit.isSuccess(exit)) {
-      acknowledged = records.length
-      // A later checkpoint or power failure could hide that a record went to the wrong file.
-      yield* check(yield* recordsIn(Buffer.from(disk.read("items.log"))))
+    for (const step of steps) {
+      stepsBegun++
+      yield* step === "write" || step === "checkpoint" ? add(step) : restart(step)
     }
-    if (kill || (newFault && reaction !== "goes on")) {
-      yield* restart(reaction)
+    stepsBegun++
+    disk.inject(() => undefined)
+    disk.resize(Infinity)
+    if (!(yield* add("write"))) {
+      return yield* Effect.fail("it takes no writes on a mended disk")
     }
-    return Exit.isSuccess(exit)
-  })
-
-  for (const step of steps) {
-    yield* step === "write" || step === "checkpoint" ? add(step) : restart(step)
-  }
-  disk.inject(() => undefined)
-  disk.resize(Infinity)
-  if (!(yield* add("write"))) {
-    return yield* Effect.fail("it takes no writes on a mended disk")
-  }
-  yield* restart("loses power and its cache")
-  yield* end(node.scope, "stops")
-})
+    yield* restart("loses power and its cache")
+    yield* end(node.scope, "stops")
+  },
+  Effect.catchIf(
+    (error) => error === knownState,
+    () => Effect.void
+  )
+)
