@@ -1,16 +1,21 @@
-/** The seeds of the gate, by strategy. A change to what is dealt or drawn gives them other conditions. */
+/** The fixed seeds of the swarm test, by strategy. A change to what is dealt or drawn gives them other conditions. */
 import { Array } from "effect"
-import { chosen, seeds, sweep } from "../sweep.ts"
+import { chosen, isLongGate, seeds, sweep, tenthOf } from "../sweep.ts"
 import { roundLength } from "../../../verification/swarm/Profiles.ts"
-import type { Subject } from "../../../verification/swarm/Subjects.ts"
+import { isDefault, type Subject } from "../../../verification/swarm/Subjects.ts"
 
 /** The seeds that reach rare limits, and one round of profiles. */
-export const ofLongGate = (subject: Subject): ReadonlyArray<string> =>
+export const allSeeds = (subject: Subject): ReadonlyArray<string> =>
   Array.union(reaching[subject.name] ?? [], seeds(roundLength(subject)))
 
-/** The seeds of the long gate, the short gate's part of them, or those that `SWEEP_SEEDS` names. */
-export const ofThisGate = (subject: Subject): ReadonlyArray<string> =>
-  chosen ?? Array.union(reaching[subject.name] ?? [], sweep(roundLength(subject)))
+/**
+ * The seeds that `SWEEP_SEEDS` names, or else all seeds, or a gate's part of them. The long gate runs a whole round
+ * only for a default, and leaves the rounds of the other strategies to the search.
+ */
+export const ofThisRun = (subject: Subject): ReadonlyArray<string> => {
+  const partOfRound = isLongGate && !isDefault(subject) ? tenthOf : sweep
+  return chosen ?? Array.union(reaching[subject.name] ?? [], partOfRound(roundLength(subject)))
+}
 
 /** With the other seeds, these seeds reach every limit. */
 const reaching: { readonly [subject: string]: ReadonlyArray<string> } = {

@@ -1,11 +1,11 @@
-/** The long gate tests all that the strategies guarantee, and their exceptions waive only what really fails. */
+/** The fixed seeds test all that the strategies guarantee, and their exceptions waive only what really fails. */
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Equal } from "effect"
 import type { Exception, Fault } from "../../../../src/challenges/Guarantees.ts"
 import { execute, reportOf } from "../../../plan/execute.ts"
 import { planOf } from "../../../plan/ScenarioPlan.ts"
 import { sample } from "../../support/sweep.ts"
-import { ofLongGate } from "../../support/verification/gateSeeds.ts"
+import { allSeeds } from "../../support/verification/gateSeeds.ts"
 import * as Profiles from "../../../verification/swarm/Profiles.ts"
 import { problems } from "../../../verification/swarm/judge.ts"
 import { run } from "../../../verification/swarm/run.ts"
@@ -20,10 +20,10 @@ const declared = [
   ).values()
 ].map((same) => ({ exception: same[0]!.exception, holders: same.map(({ subject }) => subject) }))
 
-describe("the long gate", () => {
+describe("the swarm test", () => {
   it("runs every pair of a level and a fault, beside no fault that waives further checks", () => {
     const untested = subjects.flatMap((subject) => {
-      const profiles = ofLongGate(subject).map((seed) => Profiles.of(subject, seed))
+      const profiles = allSeeds(subject).map((seed) => Profiles.of(subject, seed))
       const tests = (fault: Fault) => (profile: Profiles.Profile) =>
         profile.faults.includes(fault) && Profiles.isFairTo(subject, profile, fault)
       return levelsOf(subject).flatMap((level) =>

@@ -8,7 +8,7 @@ import { inspect } from "node:util"
 import { printAll } from "../../../world/faults/Intervention.ts"
 import { chosen, seeds } from "../../support/sweep.ts"
 import * as Finds from "../../support/verification/Finds.ts"
-import { ofLongGate, ofThisGate } from "../../support/verification/gateSeeds.ts"
+import { allSeeds, ofThisRun } from "../../support/verification/gateSeeds.ts"
 import { judge } from "../../../verification/swarm/judge.ts"
 import type { Outcome } from "../../../verification/swarm/Outcome.ts"
 import { run, runUnder } from "../../../verification/swarm/run.ts"
@@ -43,7 +43,7 @@ describe("under the conditions that once showed a bug", () => {
 
 describe("under drawn conditions", () => {
   for (const subject of subjects) {
-    it.effect.each(ofThisGate(subject))(
+    it.effect.each(ofThisRun(subject))(
       `${isDefault(subject) ? "default" : "strategy"} ${subject.name}, seed %s: is right, recovers, and bounds its work`,
       (seed) => check(subject, seed)
     )
@@ -57,7 +57,7 @@ describe("under drawn conditions", () => {
         // A change to a node may have taken a fixed seed away from its limit. The other seeds then get their turn.
         for (const seed of seeds(30)) {
           for (const subject of subjects.filter(
-            (one) => ofLongGate(one).includes(seed) && !tried.has(`${one.name} ${seed}`)
+            (one) => allSeeds(one).includes(seed) && !tried.has(`${one.name} ${seed}`)
           )) {
             yield* missing().length === 0 ? Effect.void : check(subject, seed)
           }
