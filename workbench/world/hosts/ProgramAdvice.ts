@@ -1,5 +1,5 @@
 /** Explains why a file that was given as a program does not run, and what to do instead. */
-import { closeSync, openSync, readFileSync, readSync, statSync } from "node:fs"
+import { closeSync, openSync, readSync, statSync } from "node:fs"
 import { basename, extname } from "node:path"
 
 /** The first bytes of a file, one character per byte. Empty if the file cannot be read. */
@@ -58,12 +58,14 @@ const interpreters: { readonly [ending: string]: string } = {
   ".lua": "lua"
 }
 
+const markOfGo = "\xff Go buildinf:"
+
 /** The marks that each compiler leaves in its programs, and its command to build for WASI. */
 const compilers = [
   {
     language: "Go",
     sources: /\.go$/,
-    marks: ["\xff Go buildinf:"],
+    marks: [markOfGo],
     command: "GOOS=wasip1 GOARCH=wasm go build -o node.wasm ."
   },
   // The path of its library's source: /rustc/<commit>/library, or /usr/src/rustc-<version>/library from Debian.
@@ -80,19 +82,35 @@ const compilers = [
 const nativeFormats = ["\x7fELF", "\xcf\xfa\xed\xfe", "\xca\xfe\xba\xbe", "MZ"]
 
 /** The compiler that has built a native program. */
-const compilerOf = (file: string) => {
-  const bytes = isNative(file) ? readFileSync(file) : undefined
-  return compilers.find(({ marks }) => marks.some((mark) => bytes?.includes(mark, 0, "latin1")))
+const compilerOf = (file: string) =>
+  isNative(file) ? compilers.find(({ marks }) => marks.some((mark) => contains(file, mark))) : undefined
+
+/** Searches a file piece by piece, because an interpreter such as Node has more than 100 MB. */
+const contains = (file: string, mark: string): boolean => {
+  const piece = Buffer.alloc(pieceBytes + mark.length)
+  const descriptor = openSync(file, "r")
+  try {
+    // The pieces overlap by the length of the mark.
+    for (let position = 0; ; position += pieceBytes) {
+      const length = readSync(descriptor, piece, { position })
+      if (length === 0 || piece.subarray(0, length).includes(mark, 0, "latin1")) {
+        return length > 0
+      }
+    }
+  } finally {
+    closeSync(descriptor)
+  }
 }
+
+const pieceBytes = 2 ** 18
 
 const isNative = (file: string): boolean => nativeFormats.some((magic) => headOf(file).startsWith(magic))
 
 /** Go's runtime calls the kernel by itself, so no library can simulate it. */
-export const isGo = (file: string): boolean => compilerOf(file)?.language === "Go"
+export const isGo = (file: string): boolean => isNative(file) && contains(file, markOfGo)
 
 /** Whether a native program is built from Go without `-race`, which the settings of its build would list. */
-export const lacksRaceDetector = (file: string): boolean =>
-  isGo(file) && !readFileSync(file).includes("build\t-race=true")
+export const lacksRaceDetector = (file: string): boolean => isGo(file) && !contains(file, "build\t-race=true")
 
 /** How to build a native program as WebAssembly instead; undefined if its language is unknown. */
 export const webAssemblyAdvice = (file: string): string | undefined => {

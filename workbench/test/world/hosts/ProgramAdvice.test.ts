@@ -4,7 +4,7 @@ import { afterAll } from "vitest"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { misuse, scriptProblem } from "../../../world/hosts/ProgramAdvice.ts"
+import { isGo, misuse, scriptProblem } from "../../../world/hosts/ProgramAdvice.ts"
 
 const folder = mkdtempSync(join(tmpdir(), "program-advice-"))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -43,4 +43,12 @@ describe("advice on a program that cannot run", () => {
     assert.isUndefined(scriptProblem(file("good.rb", "#!/usr/bin/env ruby\n")))
     assert.isUndefined(scriptProblem(file("plain.sh", "echo\n")), "a shell is right for it")
   })
+})
+
+it("recognises a program in Go wherever its mark is, even across two of the pieces that are read", () => {
+  for (const position of [4, 2 ** 18 - 14, 2 ** 18 - 1, 2 ** 18, 2 ** 20 - 7]) {
+    const start = "\x7fELF".padEnd(position, "\0")
+    assert.isTrue(isGo(file("go", `${start}\xff Go buildinf:`)), `at ${position}`)
+    assert.isFalse(isGo(file("other", `${start}\xff Go buildinf`)), `at ${position}`)
+  }
 })
