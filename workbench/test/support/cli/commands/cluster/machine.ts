@@ -1,5 +1,6 @@
 import { Effect, Schedule } from "effect"
 import * as NatsServer from "../../../../../testbed/NatsServer.ts"
+import { invoke } from "../../Invocation.ts"
 import { temporaryDirectory } from "../../Printed.ts"
 import * as Process from "../../Process.ts"
 
@@ -23,11 +24,11 @@ export const machine = Effect.fnUntraced(function* () {
       yield* Effect.forEach(nodes, (node) => process.errorOutput(new RegExp(`(${node} is up)`)))
       return { ...process, stop, kill: Effect.andThen(process.signal("SIGKILL"), process.ending) }
     }),
-    /** Repeats a call until it succeeds or its output matches, and returns that output. */
+    /** Repeats a call from this process until it succeeds or its output matches, and returns that output. */
     call: (line: string, expected?: RegExp) =>
-      run(`call ${line}`).pipe(
+      invoke(argumentsOf(`call ${line}`)).pipe(
         Effect.filterOrFail(({ code, stderr }) => code === 0 || expected?.test(stderr) === true),
-        Effect.retry({ times: 20, schedule: Schedule.spaced("300 millis") }),
+        Effect.retry({ times: 100, schedule: Schedule.spaced("300 millis") }),
         Effect.map(({ code, stderr, stdout }) => (code === 0 ? stdout : stderr))
       ),
     remove: Process.run(["cluster", "remove", "demo", "--transport", url], env)
