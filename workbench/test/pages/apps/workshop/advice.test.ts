@@ -258,6 +258,9 @@ node.on("txn", (src, { txn }) => {
   const tellingOne = (names, others, news = 'node.on("news", (src, { message }) => void seen.push(message))') =>
     `${names}${broadcast('if (to === "n0") node.send(to, { type: "news", message })').replace("node.ids", others)}\n${news}`
 
+  const plain = test("3b", tellingOne("", "node.ids"))
+  const plainRun = Effect.runSync(Effect.cached(plain.run))
+
   it.effect.each([
     ...[
       'node.on(\n  "news",\n  (src, { message }) => void seen.push(message)\n)',
@@ -278,8 +281,8 @@ node.on("txn", (src, { txn }) => {
     tellingOne('const all = [...node.ids]\nnode.on("init", () => node.ids.forEach((id, at) => (all[at] = id)))', "all")
   ])("names no mistake that the program lacks, however it is written: %j", (program) =>
     Effect.gen(function* () {
-      const [plain, written] = [test("3b", tellingOne("", "node.ids")), test("3b", program)]
-      const advice = adviceOn("3b", yield* plain.run, plain.code)
+      const written = test("3b", program)
+      const advice = adviceOn("3b", yield* plainRun, plain.code)
       assert.notMatch(advice, /no handler|runs before/)
       assert.strictEqual(adviceOn("3b", yield* written.run, written.code), advice)
     })
