@@ -5,8 +5,10 @@ import { readPage } from "../../pages/data/PageData.ts"
 import { describeProgram } from "../support/cli/Bundle.ts"
 import { maelstrom } from "../support/cli/commands/maelstrom/standIn.ts"
 import { serve } from "../support/cli/commands/serve/serve.ts"
+import { invoke } from "../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../support/cli/Printed.ts"
 import { run } from "../support/cli/Process.ts"
+import { withoutThreads } from "../support/cli/withoutThreads.ts"
 import { programNamed } from "../support/nodes/programs.ts"
 
 const program = programNamed("broadcast-to-all")
@@ -34,10 +36,11 @@ describeProgram("the remark on limits that are not checked", (it) => {
     ["compare 3 --node-count 3", "3d and 3e are not checked with --node-count"]
   ] as const)("of %s is: %s", ([line, remark]) =>
     Effect.gen(function* () {
-      const out = line!.startsWith("compare") ? "" : ` --out ${yield* temporaryDirectory}`
+      const store = yield* temporaryDirectory
+      const out = line!.startsWith("compare") ? "" : ` --out ${store}`
       const noShrinking = /^(test|sweep)/.test(line!) ? " --no-shrink" : ""
-      const ending = yield* run(`${line} ${short}${out}${noShrinking}`.split(" "))
-      assert.isAtMost(ending.code!, 1, ending.stderr)
+      const ending = yield* withoutThreads(store)(invoke(`${line} ${short}${out}${noShrinking}`.split(" ")))
+      assert.isAtMost(ending.code, 1, ending.stderr)
       assert.deepStrictEqual(remarksIn(ending), remark === undefined ? [] : [remark])
     })
   )
@@ -56,8 +59,8 @@ describeProgram("the remark on limits that are not checked", (it) => {
   it.effect("names the rule for a stored run that was shortened, which does not record its typed flags", () =>
     Effect.gen(function* () {
       const store = yield* temporaryDirectory
-      yield* run(`test 3d --rate 100 ${short} --out ${store}`.split(" "))
-      assert.deepStrictEqual(remarksIn(yield* run(["check", `${store}/latest`])), [
+      yield* invoke(`test 3d --rate 100 ${short} --out ${store}`.split(" "))
+      assert.deepStrictEqual(remarksIn(yield* invoke(["check", `${store}/latest`])), [
         "3d are not checked, because the run was stored without them. With a shorter --time-limit, any flag of the load turns them off"
       ])
     })
@@ -69,7 +72,7 @@ describeProgram("the remark on limits that are not checked", (it) => {
       const test = `3d --node-count 3 ${short}`.split(" ")
       const remark = "3d are not checked with --node-count"
       yield* run(["test", ...test, "--out", store])
-      assert.deepStrictEqual(remarksIn(yield* run(["check", `${store}/latest`])), [remark])
+      assert.deepStrictEqual(remarksIn(yield* invoke(["check", `${store}/latest`])), [remark])
       assert.deepStrictEqual(remarksIn(yield* run(["replay", `${store}/latest`, "--out", store])), [remark])
       const html = yield* (yield* FileSystem.FileSystem).readFileString(`${store}/latest/report.html`)
       const [, data] = /<script id="run" type="text\/plain">([^<]*)</.exec(html)!

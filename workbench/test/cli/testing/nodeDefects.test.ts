@@ -1,29 +1,23 @@
-import { assert } from "@effect/vitest"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import { exception } from "../../fixtures/nodes/buggy.ts"
-import { describeProgram } from "../../support/cli/Bundle.ts"
-import * as Process from "../../support/cli/Process.ts"
+import { invoke } from "../../support/cli/Invocation.ts"
+import { withoutThreads } from "../../support/cli/withoutThreads.ts"
 import { fixture } from "../../support/world/hosts/processCluster.ts"
 
 const run = Effect.fnUntraced(function* (command, ...args) {
   const out = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
   const flags = `${command} --node-count 1 --rate 10 --time-limit 1`.split(" ")
-  const { code, stderr, stdout } = yield* Process.run([
-    ...flags,
-    "--out",
-    out,
-    "--bin",
-    fixture("buggy.ts"),
-    "--",
-    ...args
-  ])
+  const program = ["--bin", fixture("buggy.ts"), "--", ...args]
+  const { code, stderr, stdout } = yield* withoutThreads(out)(invoke([...flags, "--out", out, ...program]))
   return { code, text: stdout + stderr }
 })
 
 const defect = `${exception} (in the timer round)`
 const note = `\n  note: n0 had a defect: ${defect}\n`
 
-describeProgram("a bug in a node on our library", (it) => {
+layer(NodeServices.layer, { excludeTestServices: true })("a bug in a node on our library", (it) => {
   for (const command of ["test 1", "test 1 --simulated"]) {
     it.effect(`comes first in the failure of glomers ${command}, and is whole in its steps`, () =>
       Effect.map(run(command, "timer", "wrong"), ({ code, text }) => {

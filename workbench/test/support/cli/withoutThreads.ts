@@ -5,10 +5,11 @@ import * as TestRun from "../../../cli/testing/TestRun.ts"
 import { withPrograms } from "../../../cli/testing/withPrograms.ts"
 import { explorePlan } from "../../../search/explorePlan.ts"
 import { silenceOf } from "../../../search/silenceOf.ts"
+import { countSeeds } from "../../../search/Tally.ts"
 import * as ThreadPool from "../../../cli/threads/ThreadPool.ts"
 import type { Progress } from "../../../run/TestProgram.ts"
 
-const unsupported = () => Effect.die("only single runs and explorations are made without threads")
+const unsupported = () => Effect.die("this call is not made without threads")
 
 /**
  * `directory` replaces the folder `store`, which is relative to the working directory. `watched` receives the progress
@@ -22,7 +23,7 @@ export const withoutThreads = (directory: string, watched?: SubscriptionRef.Subs
         TestRun.run(plan, output.directory === "store" ? { ...output, directory } : output, progress).pipe(
           Effect.provide(NodeServices.layer)
         ),
-      count: unsupported,
+      count: (plan, seeds) => withPrograms({})(countSeeds(plan, seeds)).pipe(Effect.provide(NodeServices.layer)),
       explore: (plan, bounds, progress) =>
         withPrograms({})(explorePlan(plan, bounds, progress)).pipe(Effect.provide(NodeServices.layer)),
       future: unsupported,
