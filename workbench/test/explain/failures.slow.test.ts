@@ -5,9 +5,9 @@ import * as Finding from "../../checkers/findings/Finding.ts"
 import type { Evidence } from "../../explain/Evidence.ts"
 import * as EvidenceText from "../../explain/EvidenceText.ts"
 import * as TestReport from "../../plan/TestReport.ts"
-import { Bundle } from "../support/cli/Bundle.ts"
+import { invoke } from "../support/cli/Invocation.ts"
 import { temporaryDirectory } from "../support/cli/Printed.ts"
-import { run } from "../support/cli/Process.ts"
+import { withoutThreads } from "../support/cli/withoutThreads.ts"
 import { claimOf, noteOf } from "../support/explain/claims.ts"
 import { hintOf } from "../support/explain/mistakes.ts"
 import { programNamed } from "../support/nodes/programs.ts"
@@ -24,10 +24,7 @@ const test = Effect.fnUntraced(function* (command: string, folder?: string) {
     out
   ]
   const seed = command.includes("--seed") ? [] : ["--seed", "0"]
-  const { code, stderr, stdout } = yield* Effect.provide(
-    run(["test", challenge!, ...own, ...seed, ...flags]),
-    Bundle.layer
-  )
+  const { code, stderr, stdout } = yield* withoutThreads(out)(invoke(["test", challenge!, ...own, ...seed, ...flags]))
   assert.oneOf(code, [0, 1], stderr)
   assert.notMatch(stdout, /:\n(\n|$| {2}\S.*:\n)/, "a heading is empty")
   const files = yield* fileSystem.readDirectory(out, { recursive: true })
@@ -305,17 +302,9 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     Effect.gen(function* () {
       const flags =
         "--nemesis-targets all --nemesis-interval 2 --time-limit 5 --rate 10 --node-count 3 --availability 0"
-      const command = [
-        "test",
-        "3e",
-        "--nemesis",
-        "crash",
-        ...flags.split(" "),
-        "--json",
-        "--out",
-        yield* temporaryDirectory
-      ]
-      const { smallest } = JSON.parse((yield* Effect.provide(run(command), Bundle.layer)).stdout)
+      const out = yield* temporaryDirectory
+      const command = ["test", "3e", "--nemesis", "crash", ...flags.split(" "), "--json", "--out", out]
+      const { smallest } = JSON.parse((yield* withoutThreads(out)(invoke(command))).stdout)
       const crashed = stepsOf(smallest.evidence).flatMap(({ at, event }) => (event === "crash" ? at.split(",") : []))
       assert.strictEqual(smallest.faults, crashed.length)
     })
