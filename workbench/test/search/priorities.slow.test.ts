@@ -24,8 +24,12 @@ layer(NodeServices.layer, { excludeTestServices: true })("random priorities", (i
     { form: "is a program on the library", program: "counts-without-lock-on-library", argument: "none" }
   ])("show a race with most seeds in a node that $form", ({ argument, program }) =>
     Effect.gen(function* () {
-      const found = yield* Effect.forEach([1, 2, 3, 4, 5], (seed) => search(program, argument, seed))
-      assert.isAtLeast(found.filter((names) => names.includes("duplicated")).length, 3, JSON.stringify(found))
+      const found: Array<ReadonlyArray<string>> = []
+      const races = () => found.filter((names) => names.includes("duplicated")).length
+      for (let seed = 1; seed <= 5 && races() < 3; seed++) {
+        found.push(yield* search(program, argument, seed))
+      }
+      assert.isAtLeast(races(), 3, JSON.stringify(found))
     })
   )
 })
