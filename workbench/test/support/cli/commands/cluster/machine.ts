@@ -29,7 +29,7 @@ export const machine = Effect.fnUntraced(function* () {
       invoke(argumentsOf(`call ${line}`)).pipe(
         Effect.filterOrFail(({ code, stderr }) => code === 0 || expected?.test(stderr) === true),
         Effect.retry({ times: 100, schedule: Schedule.spaced("300 millis") }),
-        Effect.map(({ code, stderr, stdout }) => (code === 0 ? stdout : stderr))
+        Effect.map(({ code, stderr, stdout }) => (code === 0 ? stdout.trimEnd() : stderr))
       ),
     remove: Process.run(["cluster", "remove", "demo", "--transport", url], env)
   }
