@@ -96,7 +96,7 @@ interface Deadline {
 const makeList = (clock: Clock.Clock, context: Context.Context<never>, keepsTimer: boolean): List => {
   /** The earliest deadline is the first. A new one is usually the last, and the first usually ends first. */
   const deadlines: Array<Deadline> = []
-  let timer: { readonly at: bigint; readonly fiber: Fiber.Fiber<void> } | undefined
+  let timer: { readonly at: bigint; fiber?: Fiber.Fiber<void> } | undefined
 
   /** Makes sure that the timer fires by the earliest deadline. */
   const setTimer = (): void => {
@@ -104,8 +104,13 @@ const makeList = (clock: Clock.Clock, context: Context.Context<never>, keepsTime
     if (at === undefined ? keepsTimer : timer !== undefined && timer.at <= at) {
       return
     }
-    timer?.fiber.interruptUnsafe()
-    timer = at === undefined ? undefined : { at, fiber: Effect.runForkWith(context)(fireAt(at)) }
+    timer?.fiber?.interruptUnsafe()
+    // The timer is entered before its fiber starts, because a very short sleep of the `TestClock` ends at once.
+    const next: typeof timer = at === undefined ? undefined : { at }
+    timer = next
+    if (next !== undefined) {
+      next.fiber = Effect.runForkWith(context)(fireAt(next.at))
+    }
   }
 
   const fireAt = (at: bigint): Effect.Effect<void> => {

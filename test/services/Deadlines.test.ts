@@ -139,3 +139,20 @@ describe.each(["await", "timeoutOrElse"])("Deadlines.%s", (kind) => {
     })
   )
 })
+
+describe("Deadlines", () => {
+  it.effect("end waits after a near tie, for which a TestClock with a date is too coarse", () =>
+    Effect.gen(function* () {
+      yield* TestClock.setTime(Date.UTC(2026, 0, 1))
+      const deadlines = yield* Deadlines.make
+      const wait = (nanos: number) =>
+        deadlines.timeoutOrElse(Effect.never, Duration.nanos(BigInt(100_500_000 + nanos)), () => late)
+      for (const apart of [1, 50, 100, 150, 1_000]) {
+        const both = yield* Effect.forkChild(Effect.all([wait(0), wait(apart)], { concurrency: 2 }))
+        yield* Effect.all([settle, TestClock.adjust("1 second"), settle])
+        assert.isDefined(both.pollUnsafe())
+        assert.deepStrictEqual(yield* Fiber.join(both), ["late", "late"])
+      }
+    })
+  )
+})
