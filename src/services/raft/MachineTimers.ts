@@ -3,10 +3,12 @@
  *
  * Every message from a leader restarts a follower's timer, and a new fiber for each restart would be costly. So a timer
  * that becomes due later only notes that time. Its fiber wakes as planned, and then waits for the rest.
+ *
+ * A replacement of `Timers` gets every start with its schedule instead, because it may change when the timer is due.
  */
 import { Duration, Effect, FiberMap, Schedule, type Scope } from "effect"
-import { nowMillis } from "../Time.ts"
-import { sleep, Timers } from "../Timers.ts"
+import { nowMillis, punctual } from "../Time.ts"
+import { areStandard, Timers } from "../Timers.ts"
 
 export interface MachineTimers {
   /** Runs `fire` after each delay of a schedule. Replaces a running timer of the same name. */
@@ -21,17 +23,7 @@ export const make: Effect.Effect<MachineTimers, never, Timers | Scope.Scope> = E
   const fibers = yield* FiberMap.make<string>()
   // Mutable, like the `FiberMap`, because a restart must see in one step when the timer's fiber wakes.
   const running = new Map<string, Timer>()
-
-  const run = Effect.fnUntraced(function* (name: string, timer: Timer): Effect.fn.Return<never> {
-    while (true) {
-      const { due } = timer
-      timer.wakesAt = due.at
-      yield* sleep(timers, name, Math.max(due.at - (yield* nowMillis), 0))
-      const next = timer.due === due ? yield* due.fire : due
-      // A restart during the sleep or the firing takes precedence.
-      timer.due = timer.due === due ? next : timer.due
-    }
-  })
+  const replace = (name: string, timer: Effect.Effect<never>) => Effect.asVoid(FiberMap.run(fibers, name, timer))
 
   const setDue = (name: string, due: Due): Effect.Effect<void> => {
     const timer = running.get(name)
@@ -41,11 +33,14 @@ export const make: Effect.Effect<MachineTimers, never, Timers | Scope.Scope> = E
     }
     const sooner = { due, wakesAt: due.at }
     running.set(name, sooner)
-    return Effect.asVoid(FiberMap.run(fibers, name, run(name, sooner)))
+    return replace(name, run(sooner))
   }
 
   return {
-    start: (name, schedule, fire) => Effect.flatMap(firstDue(schedule, fire), (due) => setDue(name, due)),
+    start: (name, schedule, fire) =>
+      areStandard(timers)
+        ? Effect.flatMap(firstDue(schedule, fire), (due) => setDue(name, due))
+        : replace(name, Effect.scoped(Effect.andThen(timers.recur(name, schedule, fire), Effect.never))),
     stop: (name) => Effect.suspend(() => (running.delete(name), FiberMap.remove(fibers, name))),
     stopAll: Effect.suspend(() => (running.clear(), FiberMap.clear(fibers)))
   }
@@ -66,7 +61,7 @@ interface Due {
 }
 
 const firstDue = (schedule: Schedule.Schedule<unknown>, fire: Effect.Effect<void>): Effect.Effect<Due> =>
-  Effect.flatMap(Schedule.toStep(schedule), (step) => {
+  Effect.flatMap(Schedule.toStep(punctual(schedule)), (step) => {
     const next: Effect.Effect<Due> = Effect.flatMap(nowMillis, (now) =>
       Effect.match(step(now, undefined), {
         onSuccess: ([, delay]) => ({ at: now + Duration.toMillis(delay), fire: Effect.andThen(fire, next) }),
@@ -75,3 +70,22 @@ const firstDue = (schedule: Schedule.Schedule<unknown>, fire: Effect.Effect<void
     )
     return next
   })
+
+/** Fires a timer whenever it is due. It reads the clock after each sleep, so an early real timer does no harm. */
+const run = Effect.fnUntraced(function* (timer: Timer): Effect.fn.Return<never> {
+  while (true) {
+    const now = yield* nowMillis
+    const { due } = timer
+    timer.wakesAt = due.at
+    if (due.at - now > roundingMillis) {
+      yield* Effect.sleep(due.at - now)
+    } else {
+      const next = yield* due.fire
+      // A restart during the firing takes precedence.
+      timer.due = timer.due === due ? next : timer.due
+    }
+  }
+})
+
+/** A `TestClock` that is set to a date cannot add a fraction of a microsecond to its time. */
+const roundingMillis = 0.001

@@ -93,9 +93,7 @@ describe("a machine", () => {
       yield* TestClock.adjust(500)
       yield* machine.stopTimer("ring")
       yield* withTime(Effect.sleep("7 seconds"))
-      assert.deepStrictEqual(done, ["b 1", "b 2", "b 1", "b 2"])
-      // The waits begin at 0, 100, 200 and 400 ms.
-      assert.deepStrictEqual(names, ["ring", "ring", "ring", "ring"])
+      assert.deepStrictEqual({ done, names }, { done: ["b 1", "b 2", "b 1", "b 2"], names: ["ring", "ring"] })
     }).pipe(Effect.provide(Timers.layer))
   )
 
