@@ -73,7 +73,7 @@ describe.skipIf(!NatsServer.isInstalled)("a test", () => {
     Effect.gen(function* () {
       const { call, run, start, state } = yield* testing
       const { errorOutput } = yield* start(`cluster up ${challenge} --nodes 1`, "n0")
-      const tested = yield* Effect.forkChild(run(`test --time-limit 20 --rate 2 --out ${state}/store`))
+      const tested = yield* Effect.forkChild(run(`test --time-limit 20 --rate 2 --recovery 1 --out ${state}/store`))
       yield* errorOutput(/n0 is up[^]*(n0 is up)/)
       assert.include(yield* call(send, /a test is running/), "a test is running on the cluster demo")
       assert.strictEqual((yield* Fiber.join(tested)).code, 0)
