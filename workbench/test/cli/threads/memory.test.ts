@@ -25,7 +25,7 @@ describeProgram("the memory of simulated nodes in JavaScript", (it) => {
   it.effect.each([
     { held: arrayOf(20), command: "test 1 --seeds 1..60", heap: 300 },
     { held: arrayOf(20), command: "sweep 1 --cores 1 --seeds 1..60", heap: 300 },
-    { held: "new Uint8Array(100 * 2 ** 20)", command: "sweep 1 --cores 1 --seeds 1..60", heap: 4096 }
+    { held: "new Uint8Array(100 * 2 ** 20).fill(1)", command: "sweep 1 --cores 1 --seeds 1..60", heap: 4096 }
   ])("does not add up in $command, if a node holds $held", ({ command, heap, held }) =>
     Effect.gen(function* () {
       const { code, stderr } = yield* runWith(`globalThis.held = ${held}`, command, heap)
