@@ -19,7 +19,11 @@ const Command = Schema.Struct({
 const replaced = (change = (schedule) => schedule) =>
   Layer.effect(
     Timers,
-    Effect.map(Timers, ({ recur }) => ({ recur: (name, schedule, fire) => recur(name, change(schedule), fire) }))
+    Effect.map(Timers, (timers) =>
+      Object.assign(Object.create(timers), {
+        recur: (name, schedule, fire) => timers.recur(name, change(schedule), fire)
+      })
+    )
   ).pipe(Layer.provide(Timers.layer))
 
 /** The times at which timers fire, each with the number of the command that started the timer. */
