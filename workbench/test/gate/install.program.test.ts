@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process"
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { assert, describe, it, onTestFinished } from "@effect/vitest"
@@ -39,6 +39,13 @@ describe("the gate", () => {
 
   it("ends its output with its failures", () => {
     assert.match(gate("").stdout, /the whole gate\nFailed\. To repeat it: npm ci\n$/)
+  })
+
+  it("leaves the times of its last run alone if it runs no tests", () => {
+    const times = join(root, ".ci/times")
+    const before = statSync(times, { throwIfNoEntry: false })?.mtimeMs
+    gate("")
+    assert.strictEqual(statSync(times, { throwIfNoEntry: false })?.mtimeMs, before)
   })
 
   it("installs the missing system packages in CI, and ends if they are still missing", () => {
