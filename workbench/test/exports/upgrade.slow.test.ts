@@ -8,10 +8,7 @@ import * as Packed from "../support/exports/Packed.ts"
 import { install, newProject } from "../support/exports/Projects.ts"
 import { run } from "../support/Sources.ts"
 
-const lastRelease = "be1bc256"
-
-/** The upgrade step that removes the npm package `node`, which the Node project does not publish. */
-const withoutNode = ["pkg", "delete", "devDependencies.node", "allowScripts.node"]
+const lastRelease = "7e32075e"
 
 /** Packs the sources of a commit, and returns the path of the tarball. */
 const packCommit = Effect.fnUntraced(function* (commit: string) {
@@ -19,7 +16,6 @@ const packCommit = Effect.fnUntraced(function* (commit: string) {
   yield* run(".", "git", "archive", "--prefix", "sources/", "--output", `${folder}/sources.tar`, commit)
   yield* run(folder, "tar", "xf", "sources.tar")
   // The commit needs its own dependencies, because its sources may not compile with today's types.
-  yield* run(`${folder}/sources`, "npm", ...withoutNode)
   yield* run(`${folder}/sources`, "npm", ...install, "--ignore-scripts", "--prefer-offline")
   yield* run(`${folder}/sources`, "npm", "pack", "--pack-destination", folder)
   return globSync(`${folder}/*.tgz`)[0]!
@@ -33,7 +29,6 @@ layer(NodeServices.layer, { excludeTestServices: true })("a project from `init` 
         const [tools, project] = [yield* newProject, yield* temporaryDirectory]
         yield* run(tools, "npm", ...install, yield* packCommit(lastRelease))
         yield* run(tools, "node_modules/.bin/glomers", "init", "1", project, "--lang", "ts")
-        yield* run(project, "npm", ...withoutNode)
         yield* run(project, "npm", ...install)
         const glomers = (line: string) => run(project, "npx", "--no", "--", "glomers", ...line.split(" "))
         yield* glomers("test 1 --bin ./main.ts --simulated --time-limit 1")
