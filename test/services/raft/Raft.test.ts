@@ -276,8 +276,13 @@ describe("a node", () => {
   it.effect("stops if its application throws, and never continues with a state that lacks commands", () =>
     Effect.gen(function* () {
       const { cluster, lists, submit, upToDate } = yield* start({ onFailure: () => Effect.void })
-      yield* cluster.isolate("n2")
-      const results = yield* withTime(Effect.forEach([1, "throw", 2], (item) => submit("n0", item), { concurrency: 3 }))
+      // The commands enter the log in this order, and none is committed before the last one is there.
+      yield* cluster.isolate("n0")
+      const waiting = yield* Effect.forEach([1, "throw", 2], (item) =>
+        Effect.tap(inBackground(submit("n0", item)), settle)
+      )
+      yield* Effect.andThen(cluster.heal, cluster.isolate("n2"))
+      const results = yield* withTime(Fiber.joinAll(waiting))
       assert.deepStrictEqual(results, [1, "Crash", "Crash"])
       assert.isTrue(Exit.hasDies(yield* withTime(Fiber.await(cluster.node("n0").program))))
       assert.strictEqual(yield* withTime(upToDate("n0")), "TemporarilyUnavailable")
