@@ -241,13 +241,14 @@ layer(NodeServices.layer, { excludeTestServices: true })("the test of a new proj
           options: { timeLimit: "3 seconds" },
           finds: "limit: median latency (ms) is 4"
         },
-        // The untouched node also misses limits.
         { id: "3d", files: {}, options: { nodeCount: 3, timeLimit: "3 seconds" }, finds: "lost: " }
       ]
       const { output, tested } = yield* testTogether(cases)
       for (const { failures, finds, id } of tested) {
         assert.include(failures.join("\n"), ` is not valid\n  ${finds}`, `${id}\n${failures.join("\n")}`)
       }
+      // The untouched node also misses limits, which come after its lost values.
+      assert.match(tested.at(-1)!.failures.join("\n"), /\n {2}lost: .*\n {2}limit: /s)
       assert.match(output, /Tests +6 failed \(6\)/)
     })
   )
